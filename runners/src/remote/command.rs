@@ -3,19 +3,28 @@
 //! All users of a host can read command lines in its process list. The environment, with the token and the secrets in
 //! `env`, is therefore passed in another way: the shell reads it from standard input. With sudo, whose input may be a
 //! terminal or a password, it comes from a file that only the login user can read, and that the command removes first.
+//!
+//! A shell's own variables don't show in `/proc`. Its command line therefore begins with a label, `: NAME=ID;`, by which
+//! a [sweep](super::sweep) finds it.
 
 use bytes::Bytes;
+use model::Id;
 
+use super::workspace::Workspace;
+use crate::attempt_files::OUTPUT_VARIABLE;
 use crate::process::spawn::Environment;
 use crate::shell::args::quote;
 use crate::shell::sudo::NO_INPUT;
 
-/// Variable whose value is unique to each execution.
-const OWN: &str = "ST2_ACTION_EXECUTION_ID";
+/// Keeps the labeled shell from replacing itself with sudo, and from ending with the connection. Children don't inherit it.
+const KEEP_SHELL: &str = "trap : PIPE; ";
+/// Lets the command outlive its terminal, as `nohup` does. With `use_pty`, sudo signals all its processes at a hangup.
+const IGNORE_HANGUP: &str = "trap '' HUP; ";
 
 /// Command to run on each host.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct Command {
+    pub execution: Id,
     /// Text for the remote shell. For scripts, this is the quoted path with the arguments.
     pub text: String,
     pub cwd: String,
@@ -24,118 +33,157 @@ pub struct Command {
     pub environment: Environment,
     pub sudo: bool,
     pub sudo_password: Option<String>,
+    pub mentions: Mentions,
+}
+
+/// The words in a command or script that call for extra steps on the host.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Mentions {
+    pub sudo: bool,
+    pub output_directory: bool,
+}
+
+impl Mentions {
+    pub fn find<'a>(texts: impl IntoIterator<Item = &'a [u8]>) -> Self {
+        let mut found = Self::default();
+        for word in texts.into_iter().flat_map(|text| text.split(|byte| !byte.is_ascii_alphanumeric() && *byte != b'_'))
+        {
+            found.sudo |= word == b"sudo";
+            found.output_directory |= word == OUTPUT_VARIABLE.as_bytes();
+        }
+        found
+    }
 }
 
 /// Command in the form that is sent to a host.
-#[derive(Clone, PartialEq, Eq)]
 pub struct Line {
     pub text: String,
-    /// Requests a terminal. sudo without a password may require one, and then stderr becomes part of stdout.
+    /// Requests a terminal, on which stderr becomes part of stdout.
     pub wants_terminal: bool,
-    /// Environment variable that identifies the processes of the command.
-    pub mark: Option<String>,
     /// Shell assignments of the environment, or the password for sudo. StackStorm writes both into the command line.
     pub stdin: Option<Bytes>,
-    /// File to create before the command and to remove after it.
-    pub file: Option<EnvironmentFile>,
 }
 
-/// File with the environment as shell assignments, for commands that can't read it from standard input.
-#[derive(Clone, PartialEq, Eq)]
-pub struct EnvironmentFile {
-    pub path: String,
-    pub text: Bytes,
-}
-
-impl std::fmt::Debug for Line {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        // The input may hold a token or a password.
-        f.debug_struct("Line").field("wants_terminal", &self.wants_terminal).finish_non_exhaustive()
+impl Line {
+    /// Runs a script in `sh`, whatever the login shell is.
+    pub fn script(text: &str) -> Self {
+        Self { text: format!("exec /bin/sh -c {}", quote(text)), wants_terminal: false, stdin: None }
     }
 }
 
 impl Command {
-    /// Builds the command line. `own` is a random number, for an unpredictable name of the environment's file.
-    pub fn line(&self, own: u128) -> Line {
-        let password = self.sudo_password.as_deref().filter(|password| self.sudo && !password.is_empty());
-        let mark = self.environment.get(OWN).map(|id| format!("{OWN}={id}"));
+    pub const fn may_use_sudo(&self) -> bool {
+        self.sudo || self.mentions.sudo
+    }
+
+    /// Builds the command line. sudo with a password gets a terminal only if it `needs_terminal`.
+    pub fn line(&self, workspace: &Workspace<'_>, needs_terminal: bool) -> Line {
         let directory = if self.quote_cwd { quote(&self.cwd) } else { self.cwd.clone() };
-        let text = format!("cd {directory} && {}", self.text);
-        let assignments = self.assignments(password.is_some());
-        if !self.sudo {
+        let text = workspace.localize(&format!("cd {directory} && {}", self.text));
+        let line = if self.sudo {
+            self.as_root(text, workspace, needs_terminal)
+        } else {
             // By `;`, because in `a && b &` the shell would put the whole list into the background, without input.
-            let text = if assignments.is_some() { format!("eval \"$(cat)\"; {text}") } else { text };
-            return Line { text, wants_terminal: false, mark, stdin: assignments, file: None };
-        }
-        let file = assignments.map(|text| EnvironmentFile { path: format!("/tmp/.st2-{own:032x}"), text });
-        let text = match &file {
-            Some(EnvironmentFile { path, .. }) => format!(". {path}; rm -f {path}; {text}"),
-            None => text,
+            let text = format!("eval \"$(cat)\"; {text}");
+            Line { text, wants_terminal: false, stdin: Some(self.assignments(workspace)) }
         };
+        let keep = if self.may_use_sudo() { KEEP_SHELL } else { "" };
+        let hangup = if line.wants_terminal { IGNORE_HANGUP } else { "" };
+        Line { text: format!("{}{keep}{hangup}{}", self.label(), line.text), ..line }
+    }
+
+    fn label(&self) -> String {
+        format!(": ST2_ACTION_EXECUTION_ID={}; ", self.execution)
+    }
+
+    fn as_root(&self, mut text: String, workspace: &Workspace<'_>, needs_terminal: bool) -> Line {
+        if self.mentions.output_directory {
+            // The login user fetches and removes the files. A hard link would give away the file that it leads to.
+            text = format!(
+                "(eval {}); code=$?; find {} \\( -type d -o -type f -links 1 \\) -exec chown -h \"$SUDO_UID\" {{}} + \
+                 2>/dev/null; exit $code",
+                quote(&text),
+                workspace.output()
+            );
+        }
         // The command must not read the password, which stays in the input if sudo doesn't ask for it.
-        let (ask, text) = if password.is_some() { ("-S ", format!("{NO_INPUT}{text}")) } else { ("", text) };
-        Line {
-            text: format!("sudo {ask}-E -- bash -c {}", quote(&text)),
-            wants_terminal: password.is_none(),
-            mark,
-            stdin: password.map(|password| format!("{password}\n").into()),
-            file,
+        let input = if self.sudo_password.is_some() { NO_INPUT } else { "" };
+        let file = workspace.environment();
+        let text = format!("{}{input}. {file}; rm -f {file}; {text}", self.label());
+        let arguments = format!("-E -- bash -c {}", quote(&text));
+        match self.password_line().filter(|_| !needs_terminal) {
+            None => self.sudo_on_terminal(&arguments),
+            stdin => Line { text: format!("sudo -S {arguments}"), wants_terminal: false, stdin },
         }
     }
 
-    /// Returns the shell assignments, sorted by name; `None` if there are no variables.
-    fn assignments(&self, without_history: bool) -> Option<Bytes> {
+    /// Calls sudo so that it has a terminal, but never waits for input from it.
+    pub fn sudo_on_terminal(&self, arguments: &str) -> Line {
+        let stdin = self.password_line();
+        let sudo = if stdin.is_some() { "head -n 1 | sudo -S -p ''" } else { "sudo -n" };
+        Line { text: format!("{sudo} {arguments}"), wants_terminal: true, stdin }
+    }
+
+    fn password_line(&self) -> Option<Bytes> {
+        self.sudo_password.as_ref().map(|password| format!("{password}\n").into())
+    }
+
+    /// Returns the environment as shell assignments, sorted by name.
+    pub fn assignments(&self, workspace: &Workspace<'_>) -> Bytes {
         let mut environment = self.environment.clone();
-        if without_history {
+        environment.values_mut().for_each(|value| *value = workspace.localize(value));
+        if self.mentions.output_directory {
+            environment.insert(OUTPUT_VARIABLE.to_owned(), workspace.output());
+        }
+        if self.sudo && self.sudo_password.is_some() {
             environment.insert("HISTFILE".to_owned(), "/dev/null".to_owned());
             environment.insert("HISTSIZE".to_owned(), "0".to_owned());
         }
-        if environment.is_empty() {
-            return None;
-        }
         let pairs: Vec<_> =
             environment.iter().map(|(name, value)| format!("{}={}", quote(name), quote(value))).collect();
-        Some(format!("export {}\n", pairs.join(" ")).into())
+        format!("export {}\n", pairs.join(" ")).into()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use model::Timestamp;
+
     use super::*;
 
     fn command() -> Command {
         Command {
+            execution: Id::fresh(Timestamp::default()),
             text: "echo 'a b'".to_owned(),
             cwd: "/tmp/x y".to_owned(),
             quote_cwd: false,
             environment: [("B", "2 3"), ("A", "1")].map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
             sudo: false,
             sudo_password: None,
+            mentions: Mentions::default(),
         }
     }
 
     #[test]
     fn plain_commands() {
-        let line = command().line(1);
-        assert_eq!(line.text, "eval \"$(cat)\"; cd /tmp/x y && echo 'a b'");
+        let (command, workspace) = (command(), Workspace::new(command().execution, None, None));
+        let line = command.line(&workspace, false);
+        assert_eq!(line.text, command.label() + "eval \"$(cat)\"; cd /tmp/x y && echo 'a b'");
         assert_eq!(line.stdin.as_deref(), Some(b"export A=1 B='2 3'\n".as_slice()));
-        assert!(!line.wants_terminal && line.file.is_none());
-        let line = Command { quote_cwd: true, environment: Environment::default(), ..command() }.line(1);
-        assert_eq!((line.text.as_str(), line.stdin), ("cd '/tmp/x y' && echo 'a b'", None));
+        assert!(!line.wants_terminal);
+        let line = Command { quote_cwd: true, ..command }.line(&workspace, false);
+        assert!(line.text.ends_with("; cd '/tmp/x y' && echo 'a b'"));
     }
 
     #[test]
-    fn sudo_takes_the_whole_and_reads_its_password() {
-        let line = Command { sudo: true, environment: Environment::default(), ..command() }.line(1);
-        assert_eq!(line.text, "sudo -E -- bash -c 'cd /tmp/x y && echo '\"'\"'a b'\"'\"''");
-        assert!(line.wants_terminal && line.stdin.is_none() && line.file.is_none());
-        let line = Command { sudo: true, sudo_password: Some("pw".to_owned()), ..command() }.line(0xabc);
-        let file = line.file.as_ref().unwrap();
-        assert_eq!(file.path, "/tmp/.st2-00000000000000000000000000000abc");
-        assert_eq!(&file.text[..], b"export A=1 B='2 3' HISTFILE=/dev/null HISTSIZE=0\n");
-        let begin = format!("sudo -S -E -- bash -c 'exec </dev/null; . {0}; rm -f {0}; cd ", file.path);
-        assert!(line.text.starts_with(&begin) && !line.text.contains("pw"), "{}", line.text);
-        assert_eq!(line.stdin.as_deref(), Some(b"pw\n".as_slice()));
-        assert!(!line.wants_terminal && !format!("{line:?}").contains("pw"));
+    fn sudo_reads_its_password_from_the_input() {
+        let command = Command { sudo: true, sudo_password: Some("pw".to_owned()), ..command() };
+        let workspace = Workspace::new(command.execution, None, None);
+        assert_eq!(&command.assignments(&workspace)[..], b"export A=1 B='2 3' HISTFILE=/dev/null HISTSIZE=0\n");
+        for needs_terminal in [false, true] {
+            let line = command.line(&workspace, needs_terminal);
+            assert!(!line.text.contains("pw") && !line.text.contains("2 3"), "{}", line.text);
+            assert_eq!((line.stdin.as_deref(), line.wants_terminal), (Some(b"pw\n".as_slice()), needs_terminal));
+        }
     }
 }

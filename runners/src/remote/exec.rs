@@ -10,14 +10,15 @@ use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use super::command::Line;
-use super::connect::Connection;
 use super::host_log::HostLog;
 use super::outcome::{CommandEnd, HostOutcome};
+use super::ssh::Connection;
+use super::step;
+use super::sweep::Sweep;
 use crate::process::{Capture, CaptureBudget};
-use crate::shell::args::quote;
 
-/// Timeout for signalling the processes of a command on the host.
-const KILL_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time for the host to report the end of a command whose processes are gone.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Background processes may hold the channel open after the command has ended. Output is then awaited until none has
 /// come for `BACKGROUND_OUTPUT_WAIT`, and for at most `LAST_OUTPUT`.
@@ -33,49 +34,51 @@ const STDERR: u32 = 1;
 #[derive(Debug, Clone)]
 pub struct ExecLimits {
     pub timeout: Duration,
-    /// Common deadline of several commands. By default, `timeout` counts from the start of each command.
-    pub deadline: Option<Instant>,
-    /// Time between SIGTERM and SIGKILL.
-    pub grace: Duration,
     pub stdout: CaptureBudget,
     pub stderr: CaptureBudget,
     /// Stops the command when cancelled.
     pub stop: CancellationToken,
 }
 
-/// Connection to a host, with the limits of the commands on it.
+impl ExecLimits {
+    /// Runs a step before the command, unless it times out or the execution is stopped.
+    pub async fn apply<T>(&self, step: impl Future<Output = T>) -> Result<T, CommandEnd> {
+        let done = self.stop.run_until_cancelled(timeout(self.timeout, Box::pin(step))).await;
+        done.ok_or(CommandEnd::Stopped)?.map_err(|_| CommandEnd::TimedOut(self.timeout.as_secs()))
+    }
+}
+
+/// Connection to a host, with the limits of the command on it.
 #[derive(Clone, Copy)]
 pub struct HostSession<'a> {
     pub connection: &'a Connection,
     pub host: &'a str,
     pub limits: &'a ExecLimits,
+    pub sweep: Sweep<'a>,
 }
 
 impl HostSession<'_> {
     /// Runs a command line and reads its output, some of which may follow the exit status.
-    pub async fn execute(&self, line: &Line, live: Option<HostLog<'_>>) -> HostOutcome {
+    pub async fn execute(&self, line: &Line, live: HostLog<'_>) -> HostOutcome {
         let limits = self.limits;
-        let deadline = limits.deadline.unwrap_or_else(|| Instant::now() + limits.timeout);
-        let opened = tokio::select! {
-            opened = timeout_at(deadline, open(self.connection, line)) => opened,
-            () = limits.stop.cancelled() => return HostOutcome::without_output(CommandEnd::Stopped),
-        };
-        let channel = match opened {
-            Err(_) => return HostOutcome::without_output(CommandEnd::TimedOut(limits.timeout.as_secs())),
+        let deadline = Instant::now() + limits.timeout;
+        let channel = match limits.apply(self.connection.open_session()).await {
+            Err(end) => return HostOutcome::without_output(end),
             Ok(Err(error)) => return HostOutcome::without_output(self.lost(&error.to_string())),
             Ok(Ok(channel)) => channel,
         };
         let running = RunningCommand {
             session: *self,
-            mark: line.mark.as_deref(),
             channel,
             stdout: Capture::with_budget(limits.stdout.clone()),
             stderr: Capture::with_budget(limits.stderr.clone()),
             code: None,
             is_refused: false,
+            is_closed: false,
+            is_stopping: false,
             live,
         };
-        let mut outcome = running.finish(deadline).await;
+        let mut outcome = Box::pin(running.run(line, deadline)).await;
         if line.wants_terminal {
             outcome.stdout = outcome.stdout.replace("\r\n", "\n");
         }
@@ -87,48 +90,39 @@ impl HostSession<'_> {
     }
 }
 
-async fn open(connection: &Connection, line: &Line) -> Result<Channel<Msg>, russh::Error> {
-    let channel = connection.handle.channel_open_session().await?;
-    if line.wants_terminal {
-        channel.request_pty(false, "vt100", 80, 24, 0, 0, &[]).await?;
-    }
-    channel.exec(true, line.text.as_bytes()).await?;
-    if let Some(input) = &line.stdin {
-        channel.data_bytes(input.clone()).await?;
-    }
-    channel.eof().await?;
-    Ok(channel)
-}
-
 struct RunningCommand<'a> {
     session: HostSession<'a>,
-    mark: Option<&'a str>,
     channel: Channel<Msg>,
     stdout: Capture,
     stderr: Capture,
     code: Option<i32>,
     /// The host refused to run the command.
     is_refused: bool,
-    live: Option<HostLog<'a>>,
+    is_closed: bool,
+    /// Set once reading no longer waits for the live output, which then misses what it has no room for.
+    is_stopping: bool,
+    live: HostLog<'a>,
 }
 
 impl RunningCommand<'_> {
-    async fn finish(mut self, deadline: Instant) -> HostOutcome {
+    async fn run(mut self, line: &Line, deadline: Instant) -> HostOutcome {
         let limits = self.session.limits;
+        let run = async {
+            // If the connection is lost meanwhile, reading tells.
+            timeout_at(deadline, step::send(&self.channel, line)).await.is_ok() && self.read_output(deadline).await
+        };
         let end = tokio::select! {
             biased;
+            in_time = run => (!in_time).then_some(CommandEnd::TimedOut(limits.timeout.as_secs())),
             () = limits.stop.cancelled() => Some(CommandEnd::Stopped),
-            in_time = self.read_output(deadline) => (!in_time).then_some(CommandEnd::TimedOut(limits.timeout.as_secs())),
         };
-        if end.is_some() {
-            self.kill().await;
-        }
-        if let Some(live) = self.live.take() {
-            live.finish();
-        }
+        // A lost connection alone is no reason to end the command, which may be restarting the host's network.
+        let may_still_run = !self.is_refused && if end.is_some() { !self.kill().await } else { self.code.is_none() };
+        self.live.finish();
         let unknown = if self.is_refused { "The host refused to run the command." } else { "The connection was lost." };
         let end = end.or(self.code.map(CommandEnd::Exited)).unwrap_or_else(|| self.session.lost(unknown));
-        HostOutcome { end, stdout: self.stdout.into_text(), stderr: self.stderr.into_text() }
+        let (stdout, stderr) = (self.stdout.into_text(), self.stderr.into_text());
+        HostOutcome { stdout, stderr, may_still_run, ..HostOutcome::without_output(end) }
     }
 
     /// Reads the output until the host closes the channel, or only background processes hold it open. Returns `false` if
@@ -142,12 +136,12 @@ impl RunningCommand<'_> {
         if self.code.is_none() {
             return in_time;
         }
-        self.room().await;
+        self.live.room().await;
         let last = Instant::now() + LAST_OUTPUT;
         while Instant::now() < last {
             match timeout(BACKGROUND_OUTPUT_WAIT, self.next()).await {
                 // Time in which live output waits for the node's store doesn't count as silence of the host.
-                Ok(true) => self.room().await,
+                Ok(true) => self.live.room().await,
                 Ok(false) => return true,
                 Err(_) => break,
             }
@@ -159,17 +153,17 @@ impl RunningCommand<'_> {
         true
     }
 
-    /// Waits until live output has room.
-    async fn room(&self) {
-        if let Some(live) = &self.live {
-            live.room().await;
-        }
-    }
-
     /// Reads a message, once live output has room. Returns `false` if the channel is closed. Cancel safe.
     async fn next(&mut self) -> bool {
         if self.code.is_none() {
-            self.room().await;
+            self.live.room().await;
+        }
+        self.receive().await
+    }
+
+    async fn receive(&mut self) -> bool {
+        if self.is_closed {
+            return false;
         }
         match self.channel.wait().await {
             Some(ChannelMsg::Data { data }) => self.output(OutputType::Stdout, &data),
@@ -179,51 +173,50 @@ impl RunningCommand<'_> {
             }
             Some(ChannelMsg::ExitSignal { .. }) => self.code = Some(-1),
             Some(ChannelMsg::Failure) => self.is_refused = true,
-            Some(ChannelMsg::Close) | None => return false,
+            Some(ChannelMsg::Close) | None => self.is_closed = true,
             Some(_) => {}
         }
-        true
+        !self.is_closed
     }
 
     fn output(&mut self, kind: OutputType, data: &[u8]) {
         let kept = if kind == OutputType::Stderr { &mut self.stderr } else { &mut self.stdout };
         kept.push(data);
-        if let Some(live) = &mut self.live {
-            live.push(kind, data);
+        if !self.is_stopping || self.live.has_room() {
+            self.live.push(kind, data);
         }
     }
 
-    /// Stops the command: sends SIGTERM to the processes of its session, SIGKILL after the grace period, and finally
-    /// closes the channel, which hangs up the processes of a terminal. Output until then is kept.
-    ///
-    /// Some hosts ignore signals on the channel (OpenSSH for sessions of root), so a second command sends them too.
-    async fn kill(&mut self) {
-        for (signal, name) in [(Sig::TERM, "TERM"), (Sig::KILL, "KILL")] {
-            if self.channel.signal(signal).await.is_err() {
-                return;
-            }
-            if let Some(mark) = self.mark {
-                let _ = timeout(KILL_TIMEOUT, sweep(self.session.connection, mark, name)).await;
-            }
-            if timeout(self.session.limits.grace, async { while self.next().await {} }).await.is_ok() {
-                return;
+    /// Ends the command, and keeps its output until then. Returns `true` if the host confirms that nothing is left.
+    async fn kill(&mut self) -> bool {
+        self.is_stopping = true;
+        let is_swept = self.sweep().await;
+        if is_swept && self.ends_within(EXIT_TIMEOUT).await {
+            return true;
+        }
+        // For hosts that can't be swept, and for a command that had yet to begin. OpenSSH ignores these for root.
+        for signal in [Sig::TERM, Sig::KILL] {
+            let is_sent = matches!(timeout(EXIT_TIMEOUT, self.channel.signal(signal)).await, Ok(Ok(())));
+            if !is_sent || self.ends_within(self.session.sweep.grace).await {
+                break;
             }
         }
-        let _ = self.channel.close().await;
+        let is_confirmed = is_swept && self.sweep().await && self.ends_within(EXIT_TIMEOUT).await;
+        let _ = timeout(EXIT_TIMEOUT, self.channel.close()).await;
+        is_confirmed
     }
-}
 
-/// Signals the sessions of all processes whose environment contains `mark`. Requires Linux's `/proc` on the host.
-async fn sweep(connection: &Connection, mark: &str, signal: &str) -> Result<(), russh::Error> {
-    let text = format!(
-        "for e in /proc/[0-9]*/environ; do grep -qzxF {} \"$e\" || continue; p=${{e%/environ}}; \
-         s=$(sed 's/.*) //' \"$p/stat\" | cut -d' ' -f4); kill -s {signal} \"${{p#/proc/}}\"; \
-         [ \"${{s:-0}}\" -gt 1 ] && kill -s {signal} -- \"-$s\"; done 2>/dev/null",
-        quote(mark)
-    );
-    let mut channel = connection.handle.channel_open_session().await?;
-    channel.exec(true, format!("exec /bin/sh -c {}", quote(&text)).into_bytes()).await?;
-    channel.eof().await?;
-    while !matches!(channel.wait().await, Some(ChannelMsg::Close) | None) {}
-    Ok(())
+    /// Runs a sweep. Output that isn't read meanwhile would block the connection.
+    async fn sweep(&mut self) -> bool {
+        let session = self.session;
+        let mut sweep = pin!(session.sweep.run(session.connection));
+        tokio::select! {
+            is_swept = &mut sweep => is_swept,
+            () = async { while self.receive().await {} } => sweep.await,
+        }
+    }
+
+    async fn ends_within(&mut self, time: Duration) -> bool {
+        timeout(time, async { while self.receive().await {} }).await.is_ok()
+    }
 }

@@ -1,6 +1,7 @@
 //! One host's share of the live output.
 
 use domain::secrets::masking::Masker;
+use futures::FutureExt;
 use model::OutputType;
 
 use crate::live_output::{LiveOutput, TextStream};
@@ -33,6 +34,10 @@ impl<'a> HostLog<'a> {
     /// See [`LiveOutput::room`].
     pub async fn room(&self) {
         self.live.room().await;
+    }
+
+    pub fn has_room(&self) -> bool {
+        self.room().now_or_never().is_some()
     }
 
     pub fn push(&mut self, kind: OutputType, bytes: &[u8]) {

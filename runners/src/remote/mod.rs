@@ -1,27 +1,27 @@
 //! `remote-shell-cmd` and `remote-shell-script`: run commands and scripts on hosts, over SSH.
 //!
-//! [`plan`] derives destinations from the parameters, the ssh configuration and the node's settings → [`fan_out`]
-//! serves them with limited concurrency: [`connect`] checks the host's key ([`host_keys`]) and logs in
-//! ([`credentials`]), [`upload`](mod@upload) copies a script, [`exec`] runs the command line from [`command`] → [`outcome`]
-//! combines the results.
+//! [`ssh`] resolves the hosts and connects to them → [`fan_out`] serves them with limited concurrency, each by the steps
+//! of [`host_task`]: [`upload`] fills a [`workspace`], [`exec`] runs the line from [`command`], [`download`] fetches the
+//! output files → [`outcome`] combines the results. [`sweep`] ends a command, also that of a lost attempt.
 
 pub mod command;
-pub mod connect;
-pub mod credentials;
-pub mod encrypted_pem;
+pub mod download;
 pub mod exec;
 pub mod fan_out;
-pub mod host_keys;
 pub mod host_log;
-pub mod known_hosts;
+pub mod host_task;
 pub mod options;
 pub mod outcome;
-pub mod plan;
-pub mod ssh_config;
+pub mod script;
+pub mod ssh;
+pub mod step;
+pub mod sweep;
 pub mod target;
 pub mod upload;
 pub mod wait_for_ssh;
+pub mod workspace;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -31,9 +31,12 @@ use serde_json::Value;
 use crate::process::spawn::Environment;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::execute::{script_line, text, user_environment};
-use command::Command;
-use fan_out::{HostTask, on_hosts};
-use upload::Upload;
+use command::{Command, Mentions};
+use fan_out::{on_hosts, stop_on_hosts};
+use host_task::HostTask;
+use script::Script;
+use ssh::{Destination, Reuse};
+use workspace::Workspace;
 
 /// Default of the parameters `cwd` and `dir`, the same as in StackStorm.
 const DIRECTORY: &str = "/tmp";
@@ -48,8 +51,31 @@ pub enum RemoteShell {
 #[async_trait]
 impl Runner for RemoteShell {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
+        let (mut command, script) = self.command(run).await?;
+        let (hosts, parameters) = (destinations(run).await?, &run.parameters.runner);
+        user_environment(parameters, &mut command.environment)?;
+        command.environment.extend(run.environment(false).await?);
+        let timeout = Duration::from_secs(parameters.get("timeout").and_then(Value::as_u64).unwrap_or(TIMEOUT));
+        let task =
+            HostTask { command, script, timeout, parallel: is_parallel(run.action), reuse: Reuse::for_attempt(run) };
+        let keys = hosts.iter().filter(|host| host.route.is_ok()).map(|host| host.key.clone()).collect();
+        run.record_remote_work(keys).await?;
+        Ok(on_hosts(run, hosts, task).await)
+    }
+
+    async fn stop_lost_attempt(&self, run: &mut Attempt<'_>, hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {
+        let (command, script) = self.command(run).await?;
+        let workspace = Workspace::any(command.execution, script.as_ref().map(|script| script.directory.as_str()));
+        stop_on_hosts(run, destinations(run).await?, &command, &workspace, hosts).await;
+        Ok(())
+    }
+}
+
+impl RemoteShell {
+    /// Returns the command without its environment, and the script that it calls.
+    async fn command(&self, run: &Attempt<'_>) -> Result<(Command, Option<Script>), AttemptError> {
         let parameters = &run.parameters.runner;
-        let (line, upload) = match self {
+        let (line, script) = match self {
             Self::Cmd if run.action.entry_point.is_empty() => {
                 (text(parameters, "cmd").unwrap_or_default().to_owned(), None)
             }
@@ -61,38 +87,40 @@ impl Runner for RemoteShell {
                 )));
             }
             Self::Script => {
-                let upload = upload(run).await?;
-                (script_line(run, &upload.script()), Some(upload))
+                let script = read_script(run).await?;
+                (script_line(run, &script.path()), Some(script))
             }
         };
-        check_key_file(run, parameters, "private_key").await?;
-        check_node_credentials(run, parameters)?;
         // OpenSSH would drop the connection without giving a reason.
         if line.contains('\0') {
             return Err(AttemptError("The command contains a NUL byte, which no shell accepts.".to_owned()));
         }
-        let hosts = plan::hosts(parameters, &run.host.options.ssh, &run.execution.id.to_string()).await?;
-        let mut environment = Environment::new();
-        user_environment(parameters, &mut environment)?;
-        environment.extend(run.environment(false).await?);
         let command = Command {
-            text: line,
+            execution: run.execution.id,
             cwd: text(parameters, "cwd").unwrap_or(DIRECTORY).to_owned(),
-            quote_cwd: upload.is_some(),
-            environment,
+            quote_cwd: script.is_some(),
+            environment: Environment::new(),
             sudo: parameters.get("sudo").and_then(Value::as_bool).unwrap_or(false),
             sudo_password: text(parameters, "sudo_password").map(str::to_owned),
+            mentions: script.as_ref().map_or_else(|| Mentions::find([line.as_bytes()]), |script| script.mentions),
+            text: line,
         };
-        let timeout = Duration::from_secs(parameters.get("timeout").and_then(Value::as_u64).unwrap_or(TIMEOUT));
-        let task = HostTask { command, upload, timeout, parallel: is_parallel(run.action) };
-        Ok(on_hosts(run, hosts, task).await)
+        Ok((command, script))
     }
+}
+
+async fn destinations(run: &Attempt<'_>) -> Result<Vec<Destination>, AttemptError> {
+    let parameters = &run.parameters.runner;
+    check_key_file(run, parameters, "private_key").await?;
+    check_node_credentials(run, parameters)?;
+    let team = run.execution.context.server.acting_team.as_deref();
+    run.host.ssh.destinations(parameters, team, &run.execution.id.to_string()).await
 }
 
 /// Fails if a team names a key file: the node would read it with its own rights, whoever owns it. `parameter` is the
 /// action's name for the login's `private_key`.
 async fn check_key_file(run: &Attempt<'_>, login: &Object, parameter: &str) -> Result<(), AttemptError> {
-    let is_file = text(login, "private_key").is_some_and(|key| !credentials::is_key_text(key));
+    let is_file = text(login, "private_key").is_some_and(|key| !ssh::is_key_text(key));
     if is_file
         && run.execution.context.server.acting_team.is_present()
         && (run.execution.parameters.contains_key(parameter)
@@ -119,12 +147,12 @@ fn check_node_credentials(run: &Attempt<'_>, login: &Object) -> Result<(), Attem
 }
 
 /// Reads the action's script, to be copied into a directory of this execution.
-async fn upload(run: &Attempt<'_>) -> Result<Upload, AttemptError> {
+async fn read_script(run: &Attempt<'_>) -> Result<Script, AttemptError> {
     let file = run.entry_file(&run.pack_directory().await?)?;
     let base = text(&run.parameters.runner, "dir").unwrap_or(DIRECTORY).trim_end_matches('/');
     let directory = format!("{base}/{}", run.execution.id);
     let collected = tokio::task::spawn_blocking(move || {
-        Upload::collect(&file, directory).map_err(|error| AttemptError(format!("{}: {error}", file.display())))
+        Script::collect(&file, directory).map_err(|error| AttemptError(format!("{}: {error}", file.display())))
     });
     collected.await?
 }

@@ -1,7 +1,10 @@
 //! Outcome of each host, and the result of all of them.
 
-use model::{Json, JsonMap, Status};
-use serde_json::Value;
+use std::collections::BTreeMap;
+
+use model::execution::remote_work::HOST_FLAG;
+use model::{FileRef, Json, JsonMap, Status};
+use serde_json::{Value, json};
 
 use crate::runner::AttemptOutcome;
 use crate::shell::outcome::{TIMEOUT_CODE, normalise, shell_result};
@@ -33,22 +36,35 @@ pub struct HostOutcome {
     pub end: CommandEnd,
     pub stdout: String,
     pub stderr: String,
+    /// Set if the command was sent, and its end isn't confirmed.
+    pub may_still_run: bool,
+    pub files: HostFiles,
+}
+
+/// The entries of a host's output directory, by name.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct HostFiles {
+    pub stored: BTreeMap<String, FileRef>,
+    /// The reason for each entry that is left out.
+    pub skipped: BTreeMap<String, String>,
+    /// Set if some couldn't be stored, which fails the host.
+    pub error: Option<String>,
 }
 
 impl HostOutcome {
-    pub const fn without_output(end: CommandEnd) -> Self {
-        Self { end, stdout: String::new(), stderr: String::new() }
+    pub fn without_output(end: CommandEnd) -> Self {
+        Self { end, stdout: String::new(), stderr: String::new(), may_still_run: false, files: HostFiles::default() }
     }
 
     pub fn succeeded(&self) -> bool {
-        self.end == CommandEnd::Exited(0)
+        self.end == CommandEnd::Exited(0) && self.files.error.is_none()
     }
 
     /// Converts the outcome to the host's part of the result. `connect_timeout` is for the error message, in seconds.
     pub fn into_value(self, host: &str, connect_timeout: u64) -> Json {
         let succeeded = self.succeeded();
         let (code, timed_out, error) = match self.end {
-            CommandEnd::Exited(code) => (code, false, None),
+            CommandEnd::Exited(code) => (code, false, self.files.error),
             CommandEnd::TimedOut(seconds) => (
                 TIMEOUT_CODE,
                 true,
@@ -62,7 +78,17 @@ impl HostOutcome {
             CommandEnd::Failed(error) => (CONNECTION_CODE, false, Some(error)),
         };
         let mut value = shell_result(succeeded, code, normalise(self.stdout), normalise(self.stderr));
-        if let Some(error) = error {
+        if !self.files.stored.is_empty() {
+            value.insert("files".to_owned(), json!(self.files.stored).into());
+        }
+        if !self.files.skipped.is_empty() {
+            value.insert("skipped_files".to_owned(), json!(self.files.skipped).into());
+        }
+        if let Some(mut error) = error {
+            if self.may_still_run {
+                value.insert(HOST_FLAG.to_owned(), Value::Bool(true).into());
+                error = format!("{}. The command may still be running.", error.trim_end_matches('.'));
+            }
             value.insert("timeout".to_owned(), Value::Bool(timed_out).into());
             value.insert("error".to_owned(), error.into());
             value.insert("traceback".to_owned(), "".into());
@@ -114,7 +140,14 @@ mod tests {
     use super::*;
 
     fn host(name: &str, end: CommandEnd) -> (String, HostOutcome) {
-        (name.to_owned(), HostOutcome { end, stdout: "{\"a\": 1}\n".to_owned(), stderr: "e\n".to_owned() })
+        (
+            name.to_owned(),
+            HostOutcome {
+                stdout: "{\"a\": 1}\n".to_owned(),
+                stderr: "e\n".to_owned(),
+                ..HostOutcome::without_output(end)
+            },
+        )
     }
 
     fn unreachable(name: &str) -> (String, HostOutcome) {

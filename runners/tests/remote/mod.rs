@@ -1,9 +1,14 @@
 //! The remote runners with Debian's sshd on loopback.
 
 mod access;
+mod logins;
 mod many_hosts;
+mod proxies;
+mod resolution;
+mod reuse;
 mod scripts;
 mod secrets;
+mod stopping;
 mod waiting;
 
 use std::path::Path;
@@ -11,10 +16,10 @@ use std::time::{Duration, Instant};
 
 use crate::common::Bed;
 use domain::Settings;
-use domain::executions::cancel;
 use model::{ConfigDuration, Status};
 use runners::RunnerOptions;
 use serde_json::{Value, json};
+use test_support::services::cancel;
 use test_support::sshd::{Sshd, keygen, output};
 
 /// Starts a pool with the action `core.remote`. The file of known hosts is in the sshd's directory.
@@ -124,7 +129,7 @@ async fn cancel_and_timeout_kill_the_remote_process() {
     let cmd = format!("echo begun; trap '' TERM; echo $$ > {}; sleep 600 & wait; sleep 600", file.display());
     let requested = bed.request("core.remote", json!({"hosts": here(&sshd), "cmd": cmd})).await;
     let pid = pid_in(&file).await;
-    cancel(&bed.services, requested.id, None, "ana").await.unwrap();
+    cancel(&bed.services, requested.id, "ana").await.unwrap();
     let done = bed.completed(requested.id).await;
     assert_eq!(done.status, Status::Canceled);
     gone(&pid).await;

@@ -13,7 +13,7 @@ use crate::remote::{bed, here};
 const SPY: &str = "id -un; echo $X; printf '%s\\n%s\\n' \"$ST2_ACTION_AUTH_TOKEN\" \"$X\" > spy.$$; \
                    grep -c . spy.$$; cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\\0' '\\n' | grep -c -F -f spy.$$; \
                    rm spy.$$; \
-                   grep -lsF \"$ST2_ACTION_EXECUTION_ID\" /tmp/.st2-* | grep -c .; true";
+                   grep -lsF \"$ST2_ACTION_EXECUTION_ID\" /tmp/.st2-*/* | grep -c .; true";
 
 fn spied(user: &str) -> Value {
     json!(format!("{user}\nhidden 'value'\n2\n0\n0"))
@@ -28,11 +28,11 @@ fn given(sshd: &Sshd, more: Value) -> Value {
     given
 }
 
-/// Returns the file with an execution's environment, if it was left on the host, which is this machine.
+/// Returns the directory with an execution's environment, if it was left on the host, which is this machine.
 fn left_behind(id: Id) -> Option<PathBuf> {
     let files = std::fs::read_dir("/tmp").unwrap().map(|entry| entry.unwrap().path());
     let mut files = files.filter(|path| path.file_name().unwrap().to_string_lossy().starts_with(".st2-"));
-    files.find(|path| std::fs::read_to_string(path).is_ok_and(|text| text.contains(&id.to_string())))
+    files.find(|path| path.to_string_lossy().contains(&id.to_string()))
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -87,7 +87,9 @@ async fn sudo_without_a_password() {
     let asking = format!("{USER} ALL=(ALL) ALL");
     let Some(sshd) = Sshd::with("127.0.0.1", "", Some(&asking)) else { return };
     let bed = crate::remote::bed(&sshd, |_| {}).await;
-    let requested = bed.request("core.remote", given(&sshd, json!({"sudo": true, "timeout": 2}))).await;
-    assert_eq!(bed.completed(requested.id).await.status, Status::Timeout);
+    let requested = bed.request("core.remote", given(&sshd, json!({"sudo": true, "timeout": 600}))).await;
+    let done = bed.completed(requested.id).await;
+    assert_eq!(done.status, Status::Failed);
+    assert!(bed.result(&done).await.to_string().contains("sudo: a password is required"));
     assert_eq!(left_behind(requested.id), None);
 }

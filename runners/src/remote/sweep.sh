@@ -1,0 +1,71 @@
+# shellcheck shell=sh
+# Ends the processes of an execution on a Linux host. Arguments: its id, the hundredths of a second between SIGTERM and
+# SIGKILL, the mode, and the variable that has the id.
+# Exits with 0 if none is left, and with 3 if it has signalled nothing because root must do that.
+mark="$4=$1" grace=$2 mode=$3
+export LC_ALL=C
+cd /proc && [ -r self/stat ] && [ -r self/environ ] || exit 1
+
+# Prints `session N` and `process N` for what belongs to the execution, and `unknown` if only root could rule out more.
+# The sessions of the previous scan are passed in, because they outlast the marked processes that led to them.
+# shellcheck disable=SC2062
+scan() {
+    {
+        # On the command line, the pattern would match grep itself.
+        echo "$mark" | grep -lsF -f - [0-9]*/environ
+        echo ": $mark;" | grep -lsF -f - [0-9]*/cmdline
+        echo "$found"
+        grep -s '' [0-9]*/stat
+    } | awk -v self=$$ '
+        /^session / { ours[$2] = 1 }
+        /^[0-9]+\/(environ|cmdline)$/ { marked[$0 + 0] = 1 }
+        /^[0-9]+\/stat:/ {
+            p = $0 + 0; sudo[p] = $2 == "(sudo)"; sub(/.*\) /, "")
+            if ($1 != "Z" || $18 > 1) { parent[p] = $2; session[p] = $4 }
+        }
+        END {
+            if (!(self in parent)) exit 1
+            # The SSH server has the mark if the command has restarted it.
+            for (p = self; (p in parent) && !(p in spared); p = parent[p]) spared[p] = 1
+            do {
+                grown = 0
+                for (p in parent) {
+                    s = session[p]
+                    if ((p in member) || (p in spared) || s == session[self]) continue
+                    if (!(p in marked) && !(parent[p] in member) && !(s in ours)) continue
+                    member[p] = grown = 1
+                    # A session with another leader belongs to a service that runs a job for the command.
+                    if (s > 1 && (s + 0 == p + 0 || !(s in parent))) ours[s] = 1
+                }
+            } while (grown)
+            for (s in ours) print "session", s
+            for (p in member) print "process", p
+            for (p in parent) if (sudo[p] && session[p] + 0 == p + 0 && !sudo[parent[p]]) print "unknown"
+            if (!(1 in parent)) print "unknown"
+        }'
+}
+
+found='' began=''
+while found=$(scan); do
+    # Parents come first, so that they don't react to the end of their children.
+    processes=$(echo "$found" | sed -n 's/^process //p' | sort -n)
+    if [ -z "$processes" ]; then
+        case $mode$found in without-root*unknown*) exit 1 ;; *) exit 0 ;; esac
+    fi
+    read -r now _ <uptime
+    now=${now%.*}${now#*.}
+    # shellcheck disable=SC2086
+    if [ -z "$began" ]; then
+        for process in $processes; do
+            [ "$mode" = first ] && ! kill -0 "$process" && [ -d "$process" ] && exit 3
+        done
+        began=$now
+        kill -s TERM $processes
+    elif [ $((now - began)) -ge "$grace" ]; then
+        kills=$((${kills:-0} + 1))
+        [ "$kills" -le 10 ] || exit 1
+        kill -s KILL $processes
+    fi
+    sleep 0.2 || sleep 1
+done 2>/dev/null
+exit 1

@@ -1,0 +1,116 @@
+//! A command that is stopped has ended when its execution completes, or else the result says so.
+
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
+
+use model::{Id, Status};
+use serde_json::{Value, json};
+use test_support::sshd::{PASSWORD, Sshd, USER, output};
+use test_support::{is_alive, object};
+
+use super::{bed, cancel, gone, here, pid_in};
+use crate::common::Bed;
+
+/// Ignores SIGTERM, and ends by itself once it finds the file `go`, or the test is over.
+const JOB: &str = "trap '' TERM; echo $$ >pid; while [ -e job ] && [ ! -e go ]; do sleep 0.1; done; touch finished";
+
+struct Host {
+    sshd: Sshd,
+    bed: Bed,
+}
+
+impl Host {
+    async fn new(config: &str, rights: &str, defaults: &str) -> Option<Self> {
+        let sshd = Sshd::with("127.0.0.1", config, Some(&format!("Defaults {defaults}\n{USER} ALL=(ALL) {rights}")))?;
+        std::fs::set_permissions(sshd.directory.path(), Permissions::from_mode(0o777)).unwrap();
+        std::fs::write(sshd.at("job"), JOB).unwrap();
+        std::fs::write(sshd.at("wrapper"), "sudo sh job; true").unwrap();
+        Some(Self { bed: bed(&sshd, |_| {}).await, sshd })
+    }
+
+    fn parameters(&self, more: &Value) -> Value {
+        let (hosts, cwd) = (here(&self.sshd), self.sshd.directory.path());
+        let mut given = object(json!({"hosts": hosts, "cwd": cwd, "cmd": "sh job && echo done"}));
+        given.extend(object(more.clone()));
+        given.into()
+    }
+
+    /// Returns the execution, and the pid of its job.
+    async fn start(&self, more: &Value) -> (Id, String) {
+        let id = self.bed.request("core.remote", self.parameters(more)).await.id;
+        let pid = pid_in(&self.sshd.at("pid")).await;
+        std::fs::remove_file(self.sshd.at("pid")).unwrap();
+        (id, pid)
+    }
+
+    async fn result(&self, id: Id) -> Value {
+        self.bed.result(&self.bed.completed(id).await.doc).await
+    }
+
+    async fn assert_stops(&self, more: Value) {
+        let (id, pid) = self.start(&more).await;
+        cancel(&self.bed.services, id, "ana").await.unwrap();
+        let result = self.result(id).await;
+        assert!(!is_alive(pid) && result.get("may_still_run_on").is_none(), "{more}: {result}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn root_processes_end_through_sudo_with_a_password() {
+    for (config, defaults) in [("", "!use_pty"), ("MaxSessions 1", "requiretty, use_pty")] {
+        let Some(host) = Host::new(config, "ALL", defaults).await else { return };
+        host.assert_stops(json!({"sudo": true, "sudo_password": PASSWORD})).await;
+        let failing = json!({"sudo": true, "sudo_password": PASSWORD, "cmd": "id -un >>runs; cat - runs; false"});
+        let (_, result) = host.bed.run("core.remote", host.parameters(&failing)).await;
+        assert_eq!(result["127.0.0.1"]["stdout"], "root", "{result}");
+        let wrong = host.parameters(&json!({"sudo": true, "sudo_password": "wrong"}));
+        assert_eq!(host.bed.run("core.remote", wrong).await.0, Status::Failed);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn root_processes_end_however_they_began_but_earlier_daemons_stay() {
+    let Some(host) = Host::new("", "NOPASSWD: ALL", "use_pty").await else { return };
+    let (id, daemon) = host.start(&json!({"cmd": "sudo setsid -f sh job >/dev/null 2>&1"})).await;
+    assert_eq!(host.bed.completed(id).await.status, Status::Succeeded);
+    host.assert_stops(json!({"sudo": true})).await;
+    for cmd in ["sudo sh -c 'sh job && echo ok'", "exec sudo sh job", "sh wrapper", "env -i setsid -w sh job"] {
+        host.assert_stops(json!({ "cmd": cmd })).await;
+    }
+    assert!(is_alive(daemon));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn process_beyond_the_rights_of_sudo_is_reported() {
+    let Some(host) = Host::new("", "NOPASSWD: /bin/sh job", "!use_pty").await else { return };
+    let (timed_out, _) = host.start(&json!({"cmd": "sudo /bin/sh job", "timeout": 5})).await;
+    let (canceled, pid) = host.start(&json!({"cmd": "sudo /bin/sh job"})).await;
+    cancel(&host.bed.services, canceled, "ana").await.unwrap();
+    assert_eq!(host.result(canceled).await["may_still_run_on"], json!(["127.0.0.1"]));
+    assert!(is_alive(pid));
+    let result = &host.result(timed_out).await["127.0.0.1"];
+    assert!(result["may_still_run"] == true && result["timeout"] == true, "{result}");
+}
+
+/// Kills the process of the test's sshd that serves the connection of this process.
+fn drop_connection(pid: &str) {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
+    if stat.contains("(sshd") {
+        output("kill", &["-KILL", pid]);
+    } else {
+        drop_connection(stat.split(' ').nth(3).unwrap());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dropped_connection_kills_nothing_and_is_reported() {
+    for (sudo, defaults) in [(false, "use_pty"), (true, "!use_pty"), (true, "use_pty")] {
+        let Some(host) = Host::new("", "NOPASSWD: ALL", defaults).await else { return };
+        let (id, pid) = host.start(&json!({ "sudo": sudo })).await;
+        drop_connection(&pid);
+        assert_eq!(host.result(id).await["127.0.0.1"]["may_still_run"], true);
+        std::fs::write(host.sshd.at("go"), "").unwrap();
+        gone(&pid).await;
+        assert!(host.sshd.at("finished").exists(), "sudo: {sudo}, {defaults}");
+    }
+}
