@@ -8,6 +8,7 @@ mod cluster_members;
 mod cluster_packs;
 mod cluster_pools;
 mod cluster_rbac;
+mod cluster_remote;
 mod cluster_sensors;
 mod cluster_servers;
 mod faults;

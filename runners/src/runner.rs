@@ -1,5 +1,6 @@
 //! The [`Runner`] trait, with its input and output.
 
+use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
@@ -7,9 +8,11 @@ use async_trait::async_trait;
 use domain::Services;
 use domain::access::{acting, token_permissions};
 use domain::executions::admit::draft;
+use domain::executions::run::remote_work;
 use domain::secrets::external_secrets::SecretValues;
 use domain::secrets::masking::SecretTexts;
 use expr::params::FinalParameters;
+use model::execution::remote_work::RemoteWork;
 use model::{Action, Execution, Json, Object, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -21,6 +24,7 @@ use crate::process::SystemUser;
 use crate::shell::execute::text;
 use crate::shell::outcome;
 use crate::stop::StopReceiver;
+use crate::worker::until_store_answers;
 
 /// Directory of packs in StackStorm.
 const STACKSTORMS_PACKS: &str = "/opt/stackstorm/packs";
@@ -33,6 +37,16 @@ const STACKSTORMS_PACKS: &str = "/opt/stackstorm/packs";
 pub trait Runner: Send + Sync {
     /// Runs one attempt. An error ends the execution as failed, with `{"error", "traceback"}` as its result.
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError>;
+
+    /// Ends what an attempt on a lost node has started on its [recorded](Attempt::record_remote_work) hosts, and removes
+    /// each host that confirms this. The result names the rest. The future is dropped after [`remote_work::STOP_TIMEOUT`].
+    async fn stop_lost_attempt(
+        &self,
+        _run: &mut Attempt<'_>,
+        _hosts: &mut BTreeSet<String>,
+    ) -> Result<(), AttemptError> {
+        Ok(())
+    }
 
     /// Returns the result of a runner that starts nothing and always succeeds with the same result. The pool then stores
     /// the outcome together with the claim, and doesn't call [`run`](Self::run).
@@ -136,6 +150,24 @@ impl Attempt<'_> {
         self.execution.context.team_principal().unwrap_or_else(|| self.user().to_owned())
     }
 
+    /// Records hosts on which the attempt is about to start processes, in case its node is lost.
+    pub async fn record_remote_work(&self, hosts: BTreeSet<String>) -> Result<(), AttemptError> {
+        if hosts.is_empty() {
+            return Ok(());
+        }
+        let record = || Box::pin(remote_work::record(self.services, self.execution, &hosts));
+        let recorded = until_store_answers(&self.stop, record).await;
+        Ok(recorded.ok_or_else(|| AttemptError::new("the session ended before the start"))??)
+    }
+
+    /// Replaces the record of the attempt's processes on other hosts.
+    pub async fn replace_remote_work(&self, hosts: BTreeSet<String>, details: Value) -> Result<(), AttemptError> {
+        let work = RemoteWork { hosts, details, ..RemoteWork::default() };
+        let replace = || Box::pin(remote_work::replace(self.services, self.execution, &work));
+        let replaced = until_store_answers(&self.stop, replace).await;
+        Ok(replaced.ok_or_else(|| AttemptError::new("the session ended before the start"))??)
+    }
+
     /// Returns the operating-system user of the action's team, if it has one.
     pub async fn team_user(&self) -> Result<Option<SystemUser>, AttemptError> {
         let name = acting::os_user_of_execution(self.services, &self.execution.context).await?;
@@ -185,11 +217,13 @@ impl Attempt<'_> {
     /// Returns the absolute path of the action's pack, which is fetched first if only other nodes have it. For a task
     /// that is the revision of its workflow.
     pub async fn pack_directory(&self) -> Result<PathBuf, AttemptError> {
-        self.pinned_directory(self.active_directory().await?).await
+        match self.active_directory(&self.action.pack).await {
+            Ok(active) => self.pinned_directory(active).await,
+            Err(error) => Box::pin(self.removed_directory()).await?.ok_or(error),
+        }
     }
 
-    async fn active_directory(&self) -> Result<PathBuf, AttemptError> {
-        let pack = &self.action.pack;
+    pub(crate) async fn active_directory(&self, pack: &str) -> Result<PathBuf, AttemptError> {
         if let Some(found) = self.pack_on_disk(pack).await? {
             return Ok(found);
         }

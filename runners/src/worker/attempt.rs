@@ -22,9 +22,9 @@ use serde_json::Value;
 use store::StoreExt;
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::Shared;
 use super::claims::{claim, claim_and_finish, claim_offer};
 use super::external_secrets::{PrefetchOutcome, prefetch, redact};
+use super::{Shared, lost_attempt};
 use crate::attempt_files::{self, AttemptFiles};
 use crate::live_output::LiveOutput;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
@@ -235,6 +235,9 @@ async fn run_and_finish(
     let attempt = AssertUnwindSafe(attempt).catch_unwind().await;
     let mut ending = match attempt {
         Ok(Ok(ending)) => ending,
+        Ok(Err(AttemptError(error))) if claimed.lost_node().is_some() => {
+            lost_attempt::outcome(claimed, &claimed.unconfirmed_hosts(), Some(&error))
+        }
         // The next poll is planned already.
         Ok(Err(AttemptError(error))) if claimed.external.is_some() => {
             return tracing::warn!(error, "no answer about the execution");
@@ -312,6 +315,8 @@ async fn attempt(
     let parameters =
         until_store_answers(&stop, || plan.attempt_parameters(&shared.services, claimed, external, &paths)).await;
     let (parameters, decrypted) = parameters.ok_or_else(lost)??;
+    let check = || executions::admit::renewal::require_unchanged(&shared.services, claimed);
+    until_store_answers(&stop, check).await.ok_or_else(lost)??;
     if plan.is_workflow() {
         let store = || Box::pin(executions::record::secrets::store_texts(&shared.services, claimed.id, &decrypted));
         until_store_answers(&stop, store).await.ok_or_else(lost)??;
@@ -346,9 +351,12 @@ async fn attempt(
         secrets: secrets.clone(),
         external_secrets: external.values(),
     };
+    let value_of = |name: &str| run.parameters.runner.get(name).or_else(|| run.parameters.action.get(name));
+    run.record_hosts(executions::record::hosts::in_parameters(&plan, value_of)).await;
     record_start(started);
     let ended = match &claimed.external {
         None => runner.run(&mut run).await,
+        Some(_) if claimed.lost_node().is_some() => Ok(lost_attempt::stop(&**runner, &mut run).await),
         Some(work) => ask_outside_system(&**runner, &run, &work.reference).await,
     };
     run.live.finish().await;

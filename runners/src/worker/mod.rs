@@ -3,6 +3,7 @@
 mod attempt;
 mod claims;
 mod external_secrets;
+mod lost_attempt;
 mod memory;
 mod running;
 mod sessions;

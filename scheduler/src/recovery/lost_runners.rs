@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use bus::Event;
-use domain::Services;
+use bus::{Event, Queue};
 use domain::cluster::runner_leases::LeaseObserver;
 use domain::executions::record::unfinished;
-use domain::executions::{RunningClaims, set_error, update};
+use domain::executions::run::remote_work;
+use domain::executions::{RunningClaims, is_external, set_error, update};
+use domain::{Feature, Services};
 use model::{Claim, Execution, Status, Versioned};
 use store::{Condition, Query, StoreExt};
 use tokio::time::Instant;
@@ -81,21 +82,31 @@ impl<'a> LostRunners<'a> {
     }
 }
 
-/// Completes an execution with this status if it still has the judged attempt, status and claim.
+/// Completes an execution with this status if it still has the judged attempt, status and claim. If it has processes
+/// on other hosts, a runner ends them first, and completes it.
 pub(super) async fn complete_lost_attempt(services: &Services, judged: &Execution, status: Status) -> Result<()> {
     let completed = update(services, judged.id, |execution, now| {
         let is_as_judged =
             execution.status == judged.status && execution.attempt == judged.attempt && execution.claim == judged.claim;
+        if is_as_judged && services.supports(Feature::REMOTE_STOPS) && remote_work::begin_stop(execution, now) {
+            return Ok(true);
+        }
         if !is_as_judged || execution.transition_to(status, now).is_err() {
             return Ok(false);
         }
         if status == Status::Abandoned && execution.result.is_none() {
             let node = judged.claim.as_ref().map_or("?", |claim| claim.node.as_str());
-            set_error(execution, &format!("The runner on node {node} was lost before the action ended."));
+            set_error(execution, &remote_work::lost_runner_error(node));
         }
+        remote_work::name_hosts(execution);
         Ok(true)
     });
-    if unless_changed(completed.await)?.is_some_and(|execution| execution.status == status) {
+    let Some(execution) = unless_changed(completed.await)? else { return Ok(()) };
+    let is_stopping = is_external(&execution) && execution.lost_node().is_some();
+    if is_stopping {
+        services.enqueue_execution(Queue::Run, execution.clone()).await;
+    }
+    if is_stopping || execution.status == status {
         count_ended(status, 1);
         tracing::warn!(execution = %judged.id, %status, claim = ?judged.claim, "recovered: its runner was lost");
     }

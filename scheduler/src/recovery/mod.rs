@@ -10,6 +10,7 @@
 //! | requested, scheduled, delayed | `check_at` has passed | queued for the scheduler again |
 //! | waiting for a runner | its pool has had none for `runners.pool_timeout` | `failed` |
 //! | running, pausing, resuming | the claim's session is dead, and its [lease](domain::cluster::runner_leases) has ended | `abandoned`, by compare-and-set on that very claim |
+//! | the same, with processes on other hosts | the same | queued for a runner, which ends them and then the execution |
 //! | the same, of a workflow that has begun | the same | its claim is removed: the workflow engine ends it |
 //! | the same, of a workflow that hasn't | the same | its claim is removed, and it is queued for a runner again |
 //! | canceling | the claim's session is dead, or it has no claim | `canceled` |

@@ -1,9 +1,11 @@
 //! Pools without a runner, whose executions wait for a limited time.
 
 use domain::Services;
+use domain::executions::run::remote_work;
 use domain::executions::{can_restart_workflow, is_external, pools, set_error, update};
 use futures::{StreamExt, TryStreamExt, stream};
-use model::{ConfigDuration, Execution, Id, Pool, Resource, Status};
+use model::execution::Blocker;
+use model::{ConfigDuration, Execution, Id, Pool, Resource, Status, Timestamp};
 use store::{Condition, Order, Query, StoreExt};
 
 use super::{count_ended, unless_changed};
@@ -52,11 +54,13 @@ async fn fail(services: &Services, pool: &Pool, id: Id) -> Result<()> {
     let mut outcome = None;
     let ended = update(services, id, |execution: &mut Execution, now| {
         let is_overdue = pools::deadline(services, pool, execution).is_some_and(|deadline| deadline <= now);
-        outcome = final_status(execution).filter(|status| is_overdue && execution.transition_to(*status, now).is_ok());
+        outcome =
+            final_status(execution, now).filter(|status| is_overdue && execution.transition_to(*status, now).is_ok());
         if outcome.is_some() {
             let (name, timeout) = (&pool.name, ConfigDuration(services.settings.pool_timeout));
             let error = format!("No runner of pool \"{name}\" was available for {timeout} (runners.pool_timeout).");
             set_error(execution, &error);
+            remote_work::name_hosts(execution);
         }
         Ok(outcome.is_some())
     });
@@ -68,11 +72,15 @@ async fn fail(services: &Services, pool: &Pool, id: Id) -> Result<()> {
 }
 
 /// Returns the status of an execution that gets no runner; `None` if it needs none.
-fn final_status(execution: &Execution) -> Option<Status> {
-    match execution.status {
-        Status::Requested | Status::Scheduled | Status::Delayed => Some(Status::Failed),
-        _ if can_restart_workflow(execution) => Some(Status::Failed),
+fn final_status(execution: &Execution, now: Timestamp) -> Option<Status> {
+    match execution.blocker(now) {
+        Some(
+            Blocker::Approval | Blocker::Wait(_) | Blocker::Secret(_) | Blocker::Window(_) | Blocker::StartTime(_),
+        ) => None,
+        // Recovery doesn't check these while their pool has no runner.
+        Some(Blocker::Choices | Blocker::Pause | Blocker::Permits) => Some(Status::Failed),
+        None if execution.status.is_unclaimed() || can_restart_workflow(execution) => Some(Status::Failed),
         // The outcome in the outside system is unknown.
-        _ => is_external(execution).then_some(Status::Abandoned),
+        None => is_external(execution).then_some(Status::Abandoned),
     }
 }

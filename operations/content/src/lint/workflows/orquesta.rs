@@ -69,7 +69,12 @@ fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut 
         if let Some(action) = &task.action {
             let locals =
                 task.with.iter().map(|with| (code::ITEM.to_owned(), with.expression.as_str().into())).collect();
-            calls.push(Call { locals, ..Call::new(action, task.input.clone(), &place, ["action", "input"]) });
+            let is_cleanup = graph.node_of(name).is_some_and(|id| graph.get(id).section.is_some());
+            calls.push(Call {
+                locals,
+                is_cleanup,
+                ..Call::new(action, task.input.clone(), &place, ["action", "input"])
+            });
         }
     }
     for section in ["input", "vars", "tasks", "output"] {
@@ -150,7 +155,7 @@ fn check_outcome_fields(code: &str, definition: &Definition, place: &Place, find
     /// The last group is set for a method.
     static FIELD: LazyLock<Regex> =
         LazyLock::new(|| code::pattern(r"[^.[:word:]]outcome\(\)\.(tasks\.)?([[:word:]]+)(\()?"));
-    const FIELDS: [&str; 3] = ["status", "errors", "tasks"];
+    const FIELDS: [&str; 4] = ["status", "errors", "tasks", "may_still_run_on"];
     for found in FIELD.captures_iter(code).filter(|found| found.get(3).is_none()) {
         let (name, is_task) = (&found[2], found.get(1).is_some());
         if is_task && !definition.tasks.contains_key(name) {

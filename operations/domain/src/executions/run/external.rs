@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use model::{Execution, ExternalWork, Object, Status, Versioned};
 
+use super::remote_work::STOP_TIMEOUT;
 use crate::executions::StoredExecution;
 use crate::executions::record::update::{require_attempt, update_known};
 use crate::{DomainError, Result, Services};
@@ -46,7 +47,9 @@ pub async fn next_check(services: &Services, known: &Versioned<Execution>) -> Re
             return Err(DomainError::Superseded(format!("no poll of {} is due", execution.id)));
         };
         work.checks = work.checks.saturating_add(1);
-        execution.check_at = Some(now.saturating_add(delay(work.checks)));
+        let checks = work.checks;
+        let delay = if execution.lost_node().is_some() { STOP_TIMEOUT + delay(checks) } else { delay(checks) };
+        execution.check_at = Some(now.saturating_add(delay));
         Ok(())
     })
     .await

@@ -1,10 +1,12 @@
 //! Storing the outcome of an attempt.
 
+use model::execution::remote_work::hosts_in;
 use model::{Execution, Json, Object, ResultValue, Status, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 
 use super::completion_triggers::reports_failure;
 use super::post_run::needs_post_run;
+use super::remote_work;
 use crate::executions::StoredExecution;
 use crate::executions::record::results::{StoredResult, store_result};
 use crate::executions::record::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
@@ -39,12 +41,14 @@ pub async fn finish_masking(
 ) -> Result<StoredExecution> {
     let needs_post_run = needs_post_run(services, claimed).await?;
     let (result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
+    let unconfirmed = hosts_in(&result, outcome.status == Status::Succeeded);
     let (status, result) = store_outcome(services, claimed, outcome.status, result).await?;
     let needs_post_run = needs_post_run || reports_failure(services, claimed, status).await?;
     let finished = update_known(services, claimed, |execution, now| {
         require_attempt(execution, claimed)?;
         let canceled = execution.status == Status::Canceling;
         advance(execution, if canceled { Status::Canceled } else { status }, now)?;
+        remote_work::settle(execution, &unconfirmed);
         // The result of a canceled action or action chain names the user who canceled it; other workflows keep theirs.
         let has_own_result =
             execution.action_is_workflow && execution.workflow_language() != Some(WorkflowLanguage::ActionChain);
@@ -52,12 +56,13 @@ pub async fn finish_masking(
             result.assign_to(execution);
         } else if let Some(ResultValue::Inline(kept)) = &execution.result {
             execution.result_size = kept.to_string().len() as u64;
+            remote_work::name_hosts(execution);
         }
         execution.context.extend(outcome.context.clone());
         if let Err(error) = add_texts(services, execution, &found) {
             tracing::warn!(%error, "the result's secrets can't be stored");
         }
-        execution.postrun_pending = needs_post_run;
+        execution.postrun_pending = needs_post_run || execution.remote_work.is_some();
         Ok(())
     });
     let finished = finished.await;
@@ -96,7 +101,7 @@ async fn find_secrets(
 }
 
 fn is_task_of_other_team(execution: &Execution) -> bool {
-    let above = execution.context.parent.get().and_then(|parent| parent.server.acting_team.as_deref());
+    let above = execution.calling_team();
     above.is_some() && above != execution.context.server.acting_team.as_deref()
 }
 

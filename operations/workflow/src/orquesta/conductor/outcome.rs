@@ -1,6 +1,6 @@
 //! The value of `outcome()`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use serde_json::Value;
@@ -12,6 +12,7 @@ use crate::orquesta::{ErrorEntry, Items, Status, TaskState};
 pub(super) struct Outcome<'a> {
     status: Status,
     errors: &'a [ErrorEntry],
+    may_still_run_on: &'a BTreeSet<String>,
     /// Has every task of the definition, so that expressions need no guards.
     tasks: BTreeMap<&'a str, TaskOutcome<'a>>,
 }
@@ -60,11 +61,16 @@ impl<'a> Outcome<'a> {
         }
         // The log also has failures that were handled.
         let errors = if status == Status::Succeeded { &[] } else { state.errors.as_slice() };
-        Some(Self { status, errors, tasks })
+        Some(Self { status, errors, may_still_run_on: &state.cleanup.may_still_run_on, tasks })
     }
 }
 
 impl Conductor {
+    /// Records hosts that haven't confirmed the end of a task's command.
+    pub fn record_unconfirmed_hosts(&mut self, hosts: BTreeSet<String>) {
+        self.state.cleanup.may_still_run_on.extend(hosts);
+    }
+
     /// Records that an item ends without its action having begun. Must precede the event of its end.
     pub fn record_unstarted_item(&mut self, task: &str, route: u32, item: u32) {
         if let Some((seq, _)) = self.find_task(task, route).filter(|_| self.is_cleanup_pending()) {

@@ -1,0 +1,88 @@
+//! Keeps track of the hosts on which an execution may have processes.
+//!
+//! An attempt records its hosts before it starts anything there. If its node is lost, the execution doesn't complete at
+//! once, which would start cleanups and retries. It becomes [external work](super::external), whose check ends the
+//! processes from any runner of its pool.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use model::execution::remote_work::{HOSTS_FIELD, RemoteWork};
+use model::{Execution, ExternalWork, Object, ResultValue, Timestamp, Versioned};
+use serde_json::json;
+
+use crate::executions::record::update::{require_attempt, set_result, update, update_known};
+use crate::{DomainError, Result, Services};
+
+/// Time that a runner has to end the processes of a lost attempt.
+pub const STOP_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Adds hosts to those of a running attempt. Fails with [`DomainError::Superseded`] if it has ended.
+pub async fn record(services: &Services, claimed: &Versioned<Execution>, hosts: &BTreeSet<String>) -> Result<()> {
+    let recorded = update_known(services, claimed, |execution, _| {
+        require_attempt(execution, claimed)?;
+        execution.remote_work.get_or_insert_default().hosts.extend(hosts.iter().cloned());
+        Ok(())
+    });
+    recorded.await.map(drop)
+}
+
+/// Like [`record`], for a runner that knows which of its processes have ended.
+pub async fn replace(services: &Services, claimed: &Versioned<Execution>, work: &RemoteWork) -> Result<()> {
+    let replaced = update(services, claimed.id, |execution, _| {
+        require_attempt(execution, claimed)?;
+        execution.remote_work = Some(Box::new(work.clone()));
+        Ok(true)
+    });
+    replaced.await.map(drop)
+}
+
+/// Leaves a lost attempt to a runner that ends its processes. Returns `false` if there are none, or that was tried.
+pub fn begin_stop(execution: &mut Execution, now: Timestamp) -> bool {
+    let Some(work) = execution.remote_work.as_mut().filter(|_| !execution.action_is_workflow) else { return false };
+    let Some(claim) = execution.claim.take() else { return false };
+    work.lost_node = Some(claim.node);
+    execution.external = Some(ExternalWork { reference: Object::new(), checks: 0 });
+    execution.check_at = Some(now);
+    true
+}
+
+pub fn lost_runner_error(node: &str) -> String {
+    format!("The runner on node {node} was lost before the action ended.")
+}
+
+/// Keeps only the hosts that haven't confirmed the end of an action's attempt.
+pub(super) fn settle(execution: &mut Execution, unconfirmed: &BTreeSet<String>) {
+    if !execution.action_is_workflow && execution.remote_work.take().is_some() && !unconfirmed.is_empty() {
+        execution.remote_work = Some(Box::new(RemoteWork { hosts: unconfirmed.clone(), ..RemoteWork::default() }));
+    }
+}
+
+/// Names the unconfirmed hosts in a result that doesn't come from the runner: an error, or the note of a cancellation.
+pub fn name_hosts(execution: &mut Execution) {
+    let hosts = execution.unconfirmed_hosts();
+    let mut result = match &execution.result {
+        Some(ResultValue::Inline(result)) if result.is_object() && !hosts.is_empty() => result.clone(),
+        _ => return,
+    };
+    result[HOSTS_FIELD] = json!(hosts);
+    set_result(execution, result);
+}
+
+/// Adds a completed task's unconfirmed hosts to its workflow's. May be repeated.
+pub async fn pass_to_workflow(services: &Services, task: &Execution) -> Result<()> {
+    let (Some(workflow), Some(work)) = (task.parent, &task.remote_work) else { return Ok(()) };
+    if !task.status.is_completed() {
+        return Ok(());
+    }
+    let passed = update(services, workflow, |workflow, _| {
+        let known = &mut workflow.remote_work.get_or_insert_default().hosts;
+        let is_new = !work.hosts.is_subset(known);
+        known.extend(work.hosts.iter().cloned());
+        Ok(is_new)
+    });
+    match passed.await {
+        Ok(_) | Err(DomainError::NotFound(_)) => Ok(()),
+        Err(error) => Err(error),
+    }
+}
