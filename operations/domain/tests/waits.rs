@@ -66,7 +66,7 @@ async fn racing_signals_each_end_one_wait() {
 #[tokio::test]
 async fn kept_signals_are_limited() {
     let bench = bench(true).await;
-    assert!(signal(&bench, "x".repeat(65_536).into()).await.unwrap_err().to_string().contains("65536 bytes"));
+    assert!(signal(&bench, "x".repeat(65_537).into()).await.unwrap_err().to_string().contains("65536 bytes"));
     assert!(join_all((0..100).map(|n| signal(&bench, json!(n)))).await.iter().all(Result::is_ok));
     assert!(signal(&bench, Value::Null).await.unwrap_err().to_string().contains("100 of its name"));
 }
@@ -92,4 +92,19 @@ async fn signal_for_a_held_wait_that_has_timed_out_is_refused() {
     let keep = Duration::from_secs(60);
     let late = NewSignal { name: "go", data: Value::Null, query: None, execution: Some(id), senders: Vec::new(), keep };
     assert!(signals::send(&bench.services, late).await.unwrap_err().to_string().contains("has timed out"));
+}
+
+#[tokio::test]
+async fn kept_signals_are_limited_for_each_sender() {
+    let bench = bench(true).await;
+    let send = async |sender: &str| {
+        let (senders, keep) = (vec![sender.to_owned()], Duration::from_secs(3600));
+        let signal = NewSignal { name: "go", data: Value::Null, query: None, execution: None, senders, keep };
+        signals::send(&bench.services, signal).await
+    };
+    for _ in 0..100 {
+        send("team:web").await.unwrap();
+    }
+    assert!(matches!(send("team:db").await, Ok(SignalOutcome::KeptUntil(_))));
+    assert!(send("team:web").await.unwrap_err().to_string().contains("already kept"));
 }

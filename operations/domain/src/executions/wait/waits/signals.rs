@@ -21,7 +21,7 @@ use crate::{Denial, DomainError, Rbac, Result, Services};
 pub const RUNNER: &str = "signal";
 
 const MAX_DATA_BYTES: usize = 64 * 1024;
-/// Maximum number of signals that are kept for one address.
+/// Maximum number of signals that are kept for one address and sender.
 const MAX_KEPT: u64 = 100;
 /// Number of waits among which a signal looks for one that its senders may reach.
 const MAX_CANDIDATES: u64 = 1000;
@@ -49,7 +49,7 @@ pub enum SignalOutcome {
 pub async fn send(services: &Services, new: NewSignal<'_>) -> Result<SignalOutcome> {
     let NewSignal { name, mut data, query, execution, senders, keep } = new;
     stored_json::flatten_result(&mut data);
-    if data.to_string().len() > MAX_DATA_BYTES {
+    if data.as_str().map_or_else(|| data.to_string().len(), str::len) > MAX_DATA_BYTES {
         let text = format!("\"data\" is larger than the limit of {MAX_DATA_BYTES} bytes.");
         return Err(DomainError::InvalidField { field: "data".to_owned(), text });
     }
@@ -73,7 +73,7 @@ pub async fn send(services: &Services, new: NewSignal<'_>) -> Result<SignalOutco
     {
         return Err(DomainError::Invalid("The wait for this signal has timed out.".to_owned()));
     }
-    if services.store.count_up_to(KeptSignal::COLLECTION, &kept_for(address, now), MAX_KEPT).await? >= MAX_KEPT {
+    if is_full(services, &kept).await? {
         return Err(DomainError::Invalid(format!(
             "Nothing waits for this signal, and {MAX_KEPT} of its name are already kept, which is the limit."
         )));
@@ -81,6 +81,22 @@ pub async fn send(services: &Services, new: NewSignal<'_>) -> Result<SignalOutco
     services.store.insert(&kept).await?;
     let is_delivered = deliver(services, &waits, &kept, Some(1)).await?;
     Ok(if is_delivered { SignalOutcome::Delivered } else { SignalOutcome::KeptUntil(kept.expires_at) })
+}
+
+/// Returns `true` if no more signals like this one can be kept. Those of a workflow count for its team or author.
+async fn is_full(services: &Services, new: &KeptSignal) -> Result<bool> {
+    let (query, mut after, mut count) = (kept_for(new.address, new.signal.sent_at), None, 0);
+    if services.store.count_up_to(KeptSignal::COLLECTION, &query, MAX_KEPT).await? < MAX_KEPT {
+        return Ok(false);
+    }
+    let before = budget::Budget::mark();
+    while count < MAX_KEPT
+        && let Some(page) = services.store.next_page::<KeptSignal>(query.clone(), &mut after).await?
+    {
+        count += page.iter().filter(|kept| kept.senders.last() == new.senders.last()).count() as u64;
+        before.refund();
+    }
+    Ok(count >= MAX_KEPT)
 }
 
 /// Returns the run that the id of a workflow or of a wait stands for, if the senders may signal it.
@@ -99,7 +115,15 @@ async fn require_senders(services: &Services, senders: &[String], execution: &Ex
     let Rbac::On(rights) = &services.rbac else { return Ok(()) };
     let action = execution.governing_action().unwrap_or(&execution.action);
     let is_own = senders.iter().any(|sender| execution.user() == Some(sender.as_str()));
+    let teams = rights.teams().await?;
+    let of_team = execution.nested_runs.iter().rfind(|action| teams.of_ref(action).is_some());
     for sender in senders {
+        if let Some(nested) = of_team
+            && rights.can_execute(sender, nested).await?
+            && !rights.has_only_as_shared(sender, nested).await?
+        {
+            continue;
+        }
         require_execute(services, sender, action).await?;
         // Other teams run a shared action too.
         if !is_own && rights.has_only_as_shared(sender, action).await? {
