@@ -8,7 +8,8 @@ use content::install::{history, packs_root, revision_of};
 use content::registration::former_actions;
 use content::revisions::activation;
 use domain::executions;
-use model::{Id, PackDeployment, PinnedRevisions};
+use model::{Execution, Id, PackDeployment, PinnedRevisions};
+use store::StoreExt;
 
 use crate::python_script::interpreter::Interpreter;
 use crate::runner::{Attempt, AttemptError};
@@ -29,7 +30,8 @@ impl Attempt<'_> {
             }
             return Ok(active);
         };
-        let revision = match self.pinned_revision().filter(|_| self.execution.parent.is_some()) {
+        let is_approved = self.execution.policy_approval.is_some() || !self.execution.consents().is_empty();
+        let revision = match self.pinned_revision().filter(|_| self.execution.parent.is_some() || is_approved) {
             Some(pinned) => pinned,
             None => Box::pin(self.starting_revision()).await?.unwrap_or(current),
         };
@@ -39,6 +41,11 @@ impl Attempt<'_> {
         if revision != current {
             match Box::pin(activation::unpacked(self.services, pack, revision)).await? {
                 Some(directory) => return Ok(tokio::fs::canonicalize(directory).await?),
+                None if is_approved => {
+                    return Err(AttemptError(format!(
+                        "The approved revision {revision} of pack \"{pack}\" no longer exists."
+                    )));
+                }
                 None => {
                     tracing::warn!(pack, %revision, "a task runs with the current revision, because its own is gone")
                 }
@@ -67,6 +74,34 @@ impl Attempt<'_> {
             None => former_actions::last_revision(self.services, action).await?.or(requested),
         };
         Ok(fitting.or(registered))
+    }
+
+    /// Returns the directory of the execution's revision if its pack was removed.
+    pub(crate) async fn removed_directory(&self) -> Result<Option<PathBuf>, AttemptError> {
+        let (services, pack) = (self.services, &self.action.pack);
+        if let Some(revision) = self.pinned_revision()
+            && services.catalog.pack(pack).await?.is_none()
+            && let Some(directory) = activation::unpacked(services, pack, revision).await?
+        {
+            return Ok(Some(tokio::fs::canonicalize(directory).await?));
+        }
+        Ok(None)
+    }
+
+    /// Returns the directory of the pack whose workflow has this task, in the workflow's revision. `None` if it is no task.
+    pub(crate) async fn workflow_pack_directory(&self) -> Result<Option<PathBuf>, AttemptError> {
+        let Some(parent) = self.execution.parent else { return Ok(None) };
+        let Some(workflow) = self.services.store.read::<Execution>(parent).await? else { return Ok(None) };
+        let Some((pack, _)) = workflow.action.split_once('.') else { return Ok(None) };
+        let active = self.active_directory(pack).await;
+        let is_inactive = |revision: &Id| {
+            !active.as_ref().is_ok_and(|active| revision_of(pack, active).is_none_or(|current| current == *revision))
+        };
+        let pinned = workflow.pinned.as_ref().and_then(|pinned| pinned.packs.get(pack).copied());
+        let Some(revision) = pinned.filter(is_inactive) else { return active.map(Some) };
+        let gone = || AttemptError(format!("The workflow's revision {revision} of pack \"{pack}\" no longer exists."));
+        let directory = activation::unpacked(self.services, pack, revision).await?.ok_or_else(gone)?;
+        Ok(Some(tokio::fs::canonicalize(directory).await?))
     }
 
     /// Records the revision with which the execution starts.
@@ -103,10 +138,14 @@ impl Attempt<'_> {
         }
         let desired = activation::desired_deployment(services, pack).await?;
         let is_desired = desired.as_ref().is_some_and(|desired| desired.content == revision);
+        let is_installed = desired.is_some();
         let current = desired.map(|desired| desired.origin.python_settings).unwrap_or_default();
         let former = history::python_settings(services, pack, revision).await.map_err(domain::DomainError::from)?;
         let settings = former.as_ref().filter(|_| !is_desired).unwrap_or(&current);
-        if *settings == current && !virtualenv::differs_from_active(&services.settings, pack, directory).await? {
+        if is_installed
+            && *settings == current
+            && !virtualenv::differs_from_active(&services.settings, pack, directory).await?
+        {
             return Ok(None);
         }
         Ok(virtualenv::build(&self.install_context().await?, BuildRequest::new(pack, directory, settings)).await?)

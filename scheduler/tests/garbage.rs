@@ -230,6 +230,34 @@ async fn files_stay_as_long_as_one_of_their_executions() {
     }
 }
 
+#[tokio::test]
+async fn snapshots_stay_while_an_approval_refers_to_them() {
+    let bench = Bench::new().await;
+    let [settings_then, actions, unused] = [1, 2, 3].map(|number| ResourceSnapshot::new(json!(number)));
+    let baseline = ResourceSnapshot::new(json!({"p": {"settings": settings_then.id, "actions": actions.id}}));
+    for snapshot in [&settings_then, &actions, &unused, &baseline] {
+        bench.services.store.insert(snapshot).await.unwrap();
+    }
+    let mut approval = Versioned::clone(&*bench.request("p.noop", json!({})).await);
+    approval.doc.coverage.get_or_insert_default().baseline = Some(baseline.id);
+    bench.services.store.update(approval).await.unwrap();
+    let exists = async |id| bench.store.get(ResourceSnapshot::COLLECTION, id).await.unwrap().is_some();
+    let settings = GarbageSettings { batch: 100, ..settings() };
+    let role = Role::start(|cancel| run_garbage_collector(bench.services.clone(), settings, lease(1), cancel));
+    let deadline = std::time::Instant::now() + Duration::from_secs(30);
+    while exists(unused.id).await {
+        assert!(std::time::Instant::now() < deadline, "the unused snapshot stays");
+        tokio::time::pause();
+        tokio::time::advance(DAY).await;
+        tokio::time::resume();
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    role.stop().await;
+    for snapshot in [settings_then, actions, baseline] {
+        assert!(exists(snapshot.id).await, "{}", snapshot.body);
+    }
+}
+
 /// The clock of a machine that was restored, or has no battery, may leap.
 #[tokio::test]
 async fn a_clock_that_leaps_ahead_deletes_no_history() {

@@ -58,7 +58,7 @@ struct Expired {
     /// `None` if the execution can't be read. Its keys say that it has completed long enough ago.
     started: Option<Timestamp>,
     blob: Option<Id>,
-    /// It is a task of an unfinished workflow.
+    /// It is a child of an execution that stays.
     is_needed: bool,
     /// Its workflow can't be removed now.
     is_stuck: bool,

@@ -7,10 +7,11 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
+use model::execution::coverage::{Baseline, Coverage};
 use model::resource::stored_json;
 use model::{Collection, Execution, Id, Resource, ResourceSnapshot};
 use serde_json::Value;
-use store::{Condition, Document, Order, Query};
+use store::{Condition, Document, Order, Query, StoreExt};
 
 use super::{CollectError, Collector, Result};
 use crate::queue::pause;
@@ -52,7 +53,7 @@ async fn collect_once(collector: &Collector, before: &mut HashSet<Id>) -> Result
 
 /// Returns the snapshots that existed before the executions were read and that no execution refers to.
 async fn unreferenced(collector: &Collector) -> Result<HashSet<Id>> {
-    let mut left = HashSet::new();
+    let (mut left, mut baselines) = (HashSet::new(), HashSet::new());
     let mut after = None;
     while let Some(page) = next_page(collector, ResourceSnapshot::COLLECTION, &mut after).await? {
         left.extend(page.iter().map(|document| document.id));
@@ -61,7 +62,7 @@ async fn unreferenced(collector: &Collector) -> Result<HashSet<Id>> {
     for number in 0..RECENT_PAGES {
         let newest = Query::all().order(Order::Desc("start_timestamp")).limit(size).offset(number * size);
         let page = read(collector, Execution::COLLECTION, &newest).await?;
-        remove_referenced(&mut left, &page);
+        remove_referenced(&mut left, &mut baselines, &page);
         if left.is_empty() || (page.len() as u64) < size {
             break;
         }
@@ -70,7 +71,15 @@ async fn unreferenced(collector: &Collector) -> Result<HashSet<Id>> {
     while !left.is_empty()
         && let Some(page) = next_page(collector, Execution::COLLECTION, &mut after).await?
     {
-        remove_referenced(&mut left, &page);
+        remove_referenced(&mut left, &mut baselines, &page);
+    }
+    for id in baselines {
+        left.remove(&id);
+        let Some(snapshot) = collector.services.store.read::<ResourceSnapshot>(id).await? else { continue };
+        let baseline: Baseline = serde_json::from_value(snapshot.doc.body).unwrap_or_default();
+        for part in baseline.values().flat_map(|pack| pack.settings.into_iter().chain([pack.actions])) {
+            left.remove(&part);
+        }
     }
     Ok(left)
 }
@@ -107,10 +116,13 @@ async fn read(collector: &Collector, collection: &'static Collection, query: &Qu
 }
 
 /// Removes the snapshots that these executions refer to. Executions that can't be read are skipped: they aren't shown
-/// either, so their snapshots aren't needed.
-fn remove_referenced(left: &mut HashSet<Id>, executions: &[Document]) {
+/// either, so their snapshots aren't needed. Collects their baselines, which refer to further snapshots.
+fn remove_referenced(left: &mut HashSet<Id>, baselines: &mut HashSet<Id>, executions: &[Document]) {
     for document in executions {
         let Ok(execution) = stored_json::parse::<Value>(document.body.as_bytes()) else { continue };
+        if let Ok(coverage) = serde_json::from_value::<Coverage>(execution["coverage"].clone()) {
+            baselines.extend(coverage.consents.iter().map(|consent| consent.baseline).chain(coverage.baseline));
+        }
         let cause = &execution["cause"];
         for snapshot in [
             &execution["action_snapshot"],

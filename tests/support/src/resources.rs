@@ -39,6 +39,7 @@ pub fn action(reference: &str, runner: &str, parameters: Value) -> Action {
         title: None,
         description: None,
         enabled: true,
+        internal: false,
         runner_type: runner.to_owned(),
         pool: None,
         entry_point: String::new(),

@@ -33,18 +33,18 @@ async fn approved_for_staging(bed: &Bed) -> Result<String> {
 }
 
 /// Decides the one pending approval, and returns it as it was asked.
-async fn decide(bed: &Bed, decision: &str) -> Result<Value> {
+pub(super) async fn decide(bed: &Bed, decision: &str) -> Result<Value> {
     let [id] = pending(bed).await;
     let asked = bed.api.get(&format!("/v1/inquiries/{id}")).await?;
     bed.api.post(&format!("/v1/inquiries/{id}/{decision}"), &json!({})).await?;
     Ok(asked)
 }
 
-async fn rerun(api: &Api, id: &str, body: &Value) -> Result<String> {
+pub(super) async fn rerun(api: &Api, id: &str, body: &Value) -> Result<String> {
     Ok(text(&api.post(&format!("/v1/executions/{id}/re_run"), body).await?["id"]))
 }
 
-async fn assert_refused(api: &Api, id: &str, body: &Value, status: u16, reason: &str) -> Result<()> {
+pub(super) async fn assert_refused(api: &Api, id: &str, body: &Value, status: u16, reason: &str) -> Result<()> {
     let reply = api.call(Method::POST, &format!("/v1/executions/{id}/re_run"), Some(body)).await?;
     ensure!(reply.status == status && reply.text.contains(reason), "{reply:?}");
     Ok(())

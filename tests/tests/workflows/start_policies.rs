@@ -9,17 +9,17 @@ use super::bed::{Bed, TEST_TIMEOUT, text};
 use super::rights::with_ana;
 
 /// Creates a policy with the name `<action>_<kind>`, for an action of the pack `default`.
-async fn add_policy(bed: &Bed, action: &str, kind: &str, parameters: Value) -> Result<Value> {
+pub(super) async fn add_policy(bed: &Bed, action: &str, kind: &str, parameters: Value) -> Result<Value> {
     let (name, action, kind) = (format!("{action}_{kind}"), format!("default.{action}"), format!("action.{kind}"));
     let policy = json!({"name": name, "resource_ref": action, "policy_type": kind, "parameters": parameters});
     bed.api.post("/v1/policies", &policy).await
 }
 
-fn closed(action: &str) -> Value {
+pub(super) fn closed(action: &str) -> Value {
     json!({"timezone": "Europe/Berlin", "except": [{"from": "2000-01-01", "to": "2089-12-31"}], "action": action})
 }
 
-async fn add_ship(bed: &Bed) -> Result<Value> {
+pub async fn add_ship(bed: &Bed) -> Result<Value> {
     let parameters =
         json!({"to": {"type": "string"}, "key": {"type": "string", "secret": true}, "count": {"default": 2}});
     let action = json!({"pack": "default", "name": "ship", "runner_type": "noop", "parameters": parameters});
@@ -27,7 +27,7 @@ async fn add_ship(bed: &Bed) -> Result<Value> {
 }
 
 /// Waits until a list has at least this many entries that `counts` accepts, and returns these.
-async fn listed(bed: &Bed, path: &str, count: usize, counts: fn(&Value) -> bool) -> Vec<Value> {
+pub(super) async fn listed(bed: &Bed, path: &str, count: usize, counts: fn(&Value) -> bool) -> Vec<Value> {
     e2e::eventually(path, TEST_TIMEOUT, || async {
         let list = bed.api.get(path).await.ok()?;
         let entries: Vec<Value> = list.as_array()?.iter().filter(|entry| counts(entry)).cloned().collect();
@@ -119,6 +119,13 @@ async fn failed_run_is_reported_once() -> Result<()> {
     let event = listed(&bed, alerts, 1, |_| true).await[0]["trigger_instance"]["payload"].clone();
     assert_eq!([&event["pack"], &event["task"], &event["cause"]].map(text), ["default", "t", "full"]);
     assert!(event["execution_id"] != first && text(&event["web_url"]).contains(&text(&event["execution_id"])));
+
+    // A failing source of choices is reported to the request alone.
+    bed.workflow("hosts", "orquesta", json!({}), definition).await?;
+    let host = json!({"host": {"type": "string", "choices": {"action": "default.hosts"}}});
+    bed.workflow("form", "orquesta", host, definition).await?;
+    let refused = bed.api.get_raw("/v1/actions/default.form/choices/host").await?;
+    assert!(refused.text.contains("ended with status failed"), "{refused:?}");
 
     bed.ends("core.local", json!({"cmd": "exit 3"})).await?;
     listed(&bed, alerts, 1, |alert| alert["trigger_instance"]["payload"]["cause"] == "Exit code 3").await;

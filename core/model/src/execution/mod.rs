@@ -1,12 +1,16 @@
 //! Action executions: StackStorm's ActionExecution and LiveAction in one document.
 
+mod blocker;
 pub mod bulk_operation;
 pub mod context;
 mod continuation;
+pub mod coverage;
 pub mod file;
+pub mod hosts;
 pub mod idempotency;
 mod parameters;
 pub mod permit;
+pub mod remote_work;
 pub(crate) mod result_value;
 pub mod snapshot;
 pub mod status;
@@ -33,6 +37,7 @@ use crate::resource::unparsed_json::UnparsedJson;
 use crate::resource::{Object, index, index_including_missing, index_of_values, resource, unique};
 use crate::time::Timestamp;
 
+pub use blocker::Blocker;
 pub use continuation::Continuation;
 pub use parameters::Parameters;
 pub use untrusted::{TemplateFragment, UntrustedData, UntrustedText};
@@ -162,6 +167,10 @@ pub struct Execution {
     pub parent: Option<Id>,
     /// For a task: the ref of the outermost workflow.
     pub root_action: Option<String>,
+    /// For a task: the refs of the nested workflows, and of teams' actions that are called from outside, to whose runs it
+    /// belongs. The innermost one is last, and may be its own action.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub nested_runs: Vec<String>,
     /// For a task: the flow-control key that follows the outermost workflow.
     pub root_key: Option<KeyLink>,
     /// Number of workflows above the execution.
@@ -173,6 +182,9 @@ pub struct Execution {
     /// The users who wrote `notify` through the API. Its templates read only what each of them may read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notify_authors: Vec<String>,
+    /// The users whose right to run the action has admitted the execution. They still need it at the start.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub admitted_for: Vec<String>,
     pub log: Vec<StatusChange>,
     pub start_timestamp: Timestamp,
     pub end_timestamp: Option<Timestamp>,
@@ -221,6 +233,12 @@ pub struct Execution {
     pub awaits_choices: bool,
     /// The approval that a policy has put in front of the execution.
     pub policy_approval: Option<Id>,
+    pub coverage: Option<Box<coverage::Coverage>>,
+    /// The hosts on which it acts. Shared by all revisions in memory.
+    pub hosts: Option<Arc<hosts::Hosts>>,
+    /// The users who gave the approvals that cover it, in order. For a workflow, also those among its tasks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub approved_by: Vec<String>,
     /// The latest wait for a window, which may be over.
     pub window_wait: Option<Box<WindowWait>>,
     /// Revisions of the workflows that changed this execution's status.
@@ -228,6 +246,7 @@ pub struct Execution {
     pub workflow_revisions: WorkflowRevisions,
     /// Set while an outside system works on the execution, and no runner does. `check_at` is the time of the next question.
     pub external: Option<ExternalWork>,
+    pub remote_work: Option<Box<remote_work::RemoteWork>>,
     /// When the scheduler released the execution. Set only in messages: the runner that claims the execution writes it
     /// to the log as the time of `scheduled`.
     pub released_at: Option<Timestamp>,
@@ -251,6 +270,20 @@ pub struct Execution {
     /// How the execution was canceled. A workflow cancels its tasks in the same way.
     #[serde(default, skip_serializing_if = "is_default")]
     pub cancel_mode: CancelMode,
+    /// The user who forced the cancellation, if roles limit how far it reaches.
+    pub forced_by: Option<Box<str>>,
+    /// For a workflow: the failure behind one of its canceled tasks.
+    pub hidden_failure: Option<Box<HiddenFailure>>,
+}
+
+/// A failure that the status `canceled` doesn't show.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HiddenFailure {
+    pub task: String,
+    /// One line, with secrets masked.
+    pub cause: String,
+    /// Ref of the policy that has canceled the task, or an execution below it.
+    pub policy: Option<String>,
 }
 
 /// A [`RuleKey`](crate::RuleKey), and the execution that it follows.
@@ -348,6 +381,16 @@ impl Execution {
         link.original.get().copied()
     }
 
+    /// Returns the given approvals that cover the execution.
+    pub fn consents(&self) -> &[coverage::Consent] {
+        self.coverage.as_ref().map_or(&[], |coverage| &coverage.consents)
+    }
+
+    /// Returns the pack of the workflow that has this execution as a task.
+    pub fn calling_pack(&self) -> Option<&str> {
+        self.parent.and(self.context.parent.get())?.pack.as_deref()
+    }
+
     /// Returns the language of the workflow; `None` if the action isn't one.
     pub fn workflow_language(&self) -> Option<WorkflowLanguage> {
         WorkflowLanguage::from_runner_type(&self.runner_type).filter(|_| self.action_is_workflow)
@@ -400,6 +443,49 @@ impl Execution {
     /// `None` for a task that doesn't record it, because it was imported or started by an early release.
     pub fn governing_action(&self) -> Option<&str> {
         if self.parent.is_some() { self.root_action.as_deref() } else { Some(&self.action) }
+    }
+
+    /// Returns the [governing action](Self::governing_action), then the actions of nested runs. A permission on any of them
+    /// applies to the execution.
+    pub fn governing_actions(&self) -> impl DoubleEndedIterator<Item = &str> {
+        // Earlier releases record no nested runs.
+        let is_unrecorded = self.action_is_workflow && self.parent.is_some() && self.nested_runs.is_empty();
+        let nested = self.nested_runs.iter().chain(is_unrecorded.then_some(&self.action));
+        self.governing_action().into_iter().chain(nested.map(String::as_str))
+    }
+
+    /// Returns the team that the parent workflow acts as.
+    pub fn calling_team(&self) -> Option<&str> {
+        self.context.parent.get()?.server.acting_team.as_deref()
+    }
+
+    /// Returns `true` for the run of a team's action inside a workflow that isn't that team's.
+    pub fn is_called_from_outside(&self) -> bool {
+        self.parent.is_some()
+            && self.governing_actions().next_back() == Some(self.action.as_str())
+            && self.context.server.acting_team.as_deref().is_some_and(|team| Some(team) != self.calling_team())
+    }
+
+    /// Like [`is_called_from_outside`](Self::is_called_from_outside), but not inside the workflows of administrators.
+    pub fn is_called_by_other_team(&self) -> bool {
+        self.is_called_from_outside() && self.calling_team().is_some()
+    }
+
+    /// Returns `true` for a task of `on_failure` or `finally`.
+    pub fn is_cleanup_task(&self) -> bool {
+        self.context.server.orquesta.get().is_some_and(|task| task.cleanup.is_present())
+    }
+
+    /// Adds to [`approved_by`](Self::approved_by), up to its limit. Returns `false` if nothing has changed.
+    pub fn add_approvers(&mut self, users: &[String]) -> bool {
+        const MAX_APPROVERS: usize = 200;
+        let known = self.approved_by.len();
+        for user in users {
+            if self.approved_by.len() < MAX_APPROVERS && !self.approved_by.contains(user) {
+                self.approved_by.push(user.clone());
+            }
+        }
+        self.approved_by.len() > known
     }
 
     /// Returns `context.user`.
@@ -460,6 +546,7 @@ resource!(Execution: "executions", |execution| {
     status action parent workflow_execution task_execution: Text,
     start_timestamp end_timestamp check_at: Int,
     "root_action": Text = execution.root_action.as_deref(),
+    "nested_run": Text = execution.nested_runs.last().map(String::as_str),
     "runner": Text = execution.runner_type.as_str(),
     // Without an index: it only narrows queries for unfinished executions. An inquiry needs no runner any more.
     "pool": Text = execution.pool.unless_default().filter(|_| execution.status != Status::Pending),
@@ -479,6 +566,7 @@ resource!(Execution: "executions", |execution| {
     "run_signal": Text = execution.awaited_signal().map(|addresses| addresses.own_run),
     "trace_start": Int = execution.is_trace_root().then_some(execution.start_timestamp),
     "trace_tag": Text = trace::own_tag(execution.trace_context()),
+    "host": List = execution.hosts.as_deref().map(hosts::Hosts::keys),
 }, [
     index(&["start_timestamp"]).constant(),
     // Lists and counts check their other conditions in the index, without reading documents. Most of them ask for
@@ -496,6 +584,7 @@ resource!(Execution: "executions", |execution| {
     index(&["postrun"]).sparse(),
     index(&["rule", "start_timestamp"]).covering(&["parent", "status", "elapsed"]),
     index(&["root_action", "start_timestamp"]).covering(&["parent", "user"]).constant().sparse(),
+    index(&["nested_run", "start_timestamp"]).covering(&["parent", "user", "root_action"]).constant().sparse(),
     index(&["trigger_instance"]).constant().sparse(),
     index(&["workflow_execution"]).constant().sparse(),
     // A task may have thousands of items.
@@ -508,6 +597,7 @@ resource!(Execution: "executions", |execution| {
     index(&["run_signal", "start_timestamp"]).sparse(),
     index(&["trace_start"]).constant().sparse(),
     index(&["trace_tag"]).constant().sparse(),
+    index(&["host", "start_timestamp"]).sparse(),
     index_of_values(&["runner"]),
     index_of_values(&["trigger"]).sparse(),
     index_of_values(&["trigger_type"]).sparse(),

@@ -66,6 +66,9 @@ pub struct Action {
     pub description: Option<String>,
     #[serde(default = "yes")]
     pub enabled: bool,
+    /// If `true`, only the workflows of the action's pack can run it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub internal: bool,
     pub runner_type: String,
     /// Pool that runs the action: a name or a template.
     pub pool: Option<String>,
@@ -88,6 +91,18 @@ pub struct Action {
 }
 
 impl Action {
+    /// `calling_pack` is that of the workflow which has the action as a task, if any.
+    pub fn is_callable_from(&self, calling_pack: Option<&str>) -> bool {
+        !self.internal || calling_pack == Some(self.pack.as_str())
+    }
+
+    /// Returns a hash of the fields that decide what the action runs, and where.
+    pub fn digest(&self) -> Id {
+        let mut fields = serde_json::json!([self.runner_type, self.entry_point, self.parameters, self.pool]);
+        fields.sort_all_objects();
+        Id::of_content(fields.to_string().as_bytes())
+    }
+
     pub fn uid_of(pack: &str, name: &str) -> String {
         format!("action:{pack}:{name}")
     }

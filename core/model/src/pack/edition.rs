@@ -50,6 +50,8 @@ impl Edition {
             keeps_disabled: is_second,
             checks_formats: is_second,
             masks_http_credentials: is_second,
+            reuses_connections: is_second,
+            renews_inquiries: is_second,
         }
     }
 }
@@ -71,6 +73,10 @@ pub struct PackBehavior {
     pub checks_formats: bool,
     /// `Authorization` headers and OAuth tokens of HTTP requests are secrets.
     pub masks_http_credentials: bool,
+    /// The tasks of a workflow share their SSH logins.
+    pub reuses_connections: bool,
+    /// The response to an inquiry covers the following tasks as an approval does.
+    pub renews_inquiries: bool,
 }
 
 impl PackBehavior {

@@ -52,7 +52,10 @@ pub fn check(
         let Some((path, workflow)) = layout::entry_point(file).and_then(|path| workflows.get_key_value(&path)) else {
             continue;
         };
-        workflow.calls.iter().for_each(|call| review.check_call(&call.action, call.action_place.clone()));
+        for call in &workflow.calls {
+            review.check_call(&call.action, call.action_place.clone());
+            review.check_login(&call.action, call.action_place.clone());
+        }
         let written = source.files.mapping(path, Severity::Warning, &mut Findings::default()).unwrap_or_default();
         budget::Budget::within(|| match WorkflowLanguage::from_runner_type(layout::runner(file)) {
             Some(WorkflowLanguage::Orquesta) => review.check_orquesta(written, &Place::file(path)),
@@ -91,6 +94,18 @@ impl Review<'_> {
         let action = self.known.resolve_action(action, &place, &mut Findings::default());
         if action.is_some_and(|action| action.runner_type == http_credentials::RUNNER) {
             self.report(|new| new.masks_http_credentials, place, MASKED);
+        } else if action.is_some_and(|action| action.runner_type == domain::executions::wait::inquiry::RUNNER) {
+            let message = "If a setting or an action changed after this question, later tasks would ask for approval.";
+            self.report(|new| new.renews_inquiries, place, message);
+        }
+    }
+
+    fn check_login(&mut self, action: &str, place: Place) {
+        let action = self.known.resolve_action(action, &place, &mut Findings::default());
+        if action.is_some_and(|action| action.runner_type.starts_with("remote-shell-")) {
+            let message = "This task could reuse the SSH login of an earlier one. If it must see changed groups or \
+                           limits, pass reuse_connection: false.";
+            self.report(|new| new.reuses_connections, place, message);
         }
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use domain::executions::record::unfinished;
 use domain::{DomainError, Result, Services};
-use model::{Action, DroppedAction, Execution, Id, PinnedRevisions, Resource, Rule, Timestamp};
+use model::{Action, DroppedAction, Execution, Id, PinnedRevisions, Policy, Resource, Rule, Timestamp};
 use quick_cache::sync::Cache;
 use store::{Condition, Query, StoreExt};
 
@@ -37,13 +37,16 @@ pub struct TaskAction {
     /// `None` if there is no such action.
     pub former: Option<Arc<Action>>,
     pub pinned: Box<PinnedRevisions>,
+    /// Its pack was removed, so only a cleanup may run it.
+    pub is_removed: bool,
 }
 
 /// Resolves the ref of an action for a task of `workflow`. An action that a user has deleted or disabled is so for
 /// running workflows too.
 pub async fn resolve(services: &Services, workflow: &Execution, reference: &str) -> Result<TaskAction> {
     let unpinned = || Box::new(PinnedRevisions { since: workflow.start_timestamp, packs: BTreeMap::new() });
-    let mut task = TaskAction { former: None, pinned: workflow.pinned.clone().unwrap_or_else(unpinned) };
+    let mut task =
+        TaskAction { former: None, pinned: workflow.pinned.clone().unwrap_or_else(unpinned), is_removed: false };
     let pack = reference.split('.').next().unwrap_or_default();
     // A registration may commit between any two reads.
     let before = services.catalog.revision(pack).await?;
@@ -51,10 +54,11 @@ pub async fn resolve(services: &Services, workflow: &Execution, reference: &str)
         Some(action) => (action, None),
         None => {
             let dropped = services.store.find_first::<DroppedAction>(&Query::eq("ref", reference)).await?;
-            let Some(dropped) = dropped.filter(|dropped| dropped.dropped_at != Timestamp::from_micros(0)) else {
+            let Some((cutoff, dropped)) = dropped.and_then(|dropped| Some((dropped.cutoff()?, dropped.doc))) else {
                 return Ok(task);
             };
-            (Arc::new(dropped.doc.action), Some((dropped.doc.dropped_at, dropped.doc.revision)))
+            task.is_removed = dropped.removed_at.is_some();
+            (Arc::new(dropped.action), Some((cutoff, dropped.revision)))
         }
     };
     if let Some(&revision) = task.pinned.packs.get(pack)
@@ -103,11 +107,42 @@ async fn defined(services: &Services, pack: &str, revision: Id) -> Result<Action
     DEFINED.get_or_insert_async(&revision, read).await
 }
 
-/// Keeps an action that is about to be removed for the workflows that are running.
-pub(crate) async fn keep(services: &Services, action: &Action, revision: Option<Id>) -> Result<()> {
-    let dropped_at = services.now();
-    let dropped = DroppedAction { id: Id::fresh(dropped_at), action: action.clone(), revision, dropped_at };
+pub(super) async fn stored_policies(services: &Services) -> Result<Vec<Policy>> {
+    Ok(services.store.find_all::<Policy>(&Query::all()).await?.into_iter().map(|policy| policy.doc).collect())
+}
+
+/// Keeps an action that is about to be removed for the workflows that are running, with those of the `former` policies
+/// that no longer cover it.
+pub(crate) async fn keep(services: &Services, action: &Action, revision: Option<Id>, former: &[Policy]) -> Result<()> {
+    let (id, dropped_at) = (Id::fresh(services.now()), services.now());
+    let policies = lost_policies(services, action, former).await?;
+    let dropped = DroppedAction { id, action: action.clone(), revision, dropped_at, removed_at: None, policies };
     upsert(services, &Query::eq("ref", action.reference.as_str()), dropped).await
+}
+
+async fn lost_policies(services: &Services, action: &Action, former: &[Policy]) -> Result<Vec<Policy>> {
+    let mut lost = Vec::new();
+    for policy in former {
+        if policy.covers(&action.reference)
+            && services.store.read::<Policy>(policy.id).await?.is_none_or(|now| !now.covers(&action.reference))
+        {
+            lost.push(policy.clone());
+        }
+    }
+    Ok(lost)
+}
+
+/// Leaves the dropped actions of a removed pack to cleanup tasks.
+pub(super) async fn keep_for_cleanup(services: &Services, pack: &str, former: &[Policy]) -> Result<()> {
+    for mut stored in services.store.find_all::<DroppedAction>(&Query::eq("pack", pack)).await? {
+        let dropped = &mut stored.doc;
+        (dropped.removed_at, dropped.dropped_at) = (dropped.cutoff(), Timestamp::from_micros(0));
+        let lost = lost_policies(services, &dropped.action, former).await?;
+        dropped.policies.retain(|kept| lost.iter().all(|policy| policy.id != kept.id));
+        dropped.policies.extend(lost);
+        services.store.update(stored).await?;
+    }
+    Ok(())
 }
 
 /// Keeps the definition of an action that a user deletes, if rules or aliases use it: it tells which of their parameters
@@ -118,7 +153,19 @@ pub async fn keep_for_masking(services: &Services, action: &Action) -> Result<()
         return super::unregister::delete_all::<DroppedAction>(services, &query).await;
     }
     let (id, dropped_at) = (Id::fresh(services.now()), Timestamp::from_micros(0));
-    upsert(services, &query, DroppedAction { id, action: action.clone(), revision: None, dropped_at }).await
+    upsert(
+        services,
+        &query,
+        DroppedAction {
+            id,
+            action: action.clone(),
+            revision: None,
+            dropped_at,
+            removed_at: None,
+            policies: Vec::new(),
+        },
+    )
+    .await
 }
 
 async fn is_referenced(services: &Services, action: &Action) -> Result<bool> {
@@ -136,10 +183,11 @@ pub(crate) fn running_workflows_of(pack: &str) -> Query {
 pub(crate) async fn prune(services: &Services, pack: &str) -> Result<BTreeSet<Id>> {
     let mut revisions = BTreeSet::new();
     for dropped in services.store.find_all::<DroppedAction>(&Query::eq("pack", pack)).await? {
-        let older = unfinished::workflows().and(Condition::Le("start_timestamp", dropped.dropped_at.into()));
+        let cutoff = dropped.cutoff().unwrap_or(dropped.dropped_at);
+        let older = unfinished::workflows().and(Condition::Le("start_timestamp", cutoff.into()));
         if services.store.count_up_to(Execution::COLLECTION, &older, 1).await? > 0 {
             revisions.extend(dropped.revision);
-        } else if dropped.dropped_at.saturating_add(MIN_RETENTION) < services.now()
+        } else if cutoff.saturating_add(MIN_RETENTION) < services.now()
             && !is_referenced(services, &dropped.action).await?
         {
             services.store.remove::<DroppedAction>(dropped.id).await?;
@@ -148,13 +196,15 @@ pub(crate) async fn prune(services: &Services, pack: &str) -> Result<BTreeSet<Id
     Ok(revisions)
 }
 
-/// Returns the revisions of a pack that running workflows may need.
+/// Returns the revisions of a pack that unfinished executions may need.
 pub(crate) async fn revisions_in_use(services: &Services, pack: &str) -> Result<BTreeSet<Id>> {
     let mut revisions = prune(services, pack).await?;
-    let query = running_workflows_of(pack).limit(PAGE_SIZE);
-    let mut after = None;
+    let of_pack = Condition::Prefix("action", format!("{pack}."));
+    let query = unfinished::with_status(unfinished::statuses()).and(of_pack).limit(PAGE_SIZE);
+    let (mut after, before) = (None, budget::Budget::mark());
     while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
-        revisions.extend(page.iter().filter_map(|workflow| workflow.pinned.as_ref()?.packs.get(pack)));
+        revisions.extend(page.iter().filter_map(|execution| execution.pinned.as_ref()?.packs.get(pack)));
+        before.refund();
     }
     Ok(revisions)
 }

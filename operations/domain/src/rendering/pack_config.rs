@@ -100,6 +100,26 @@ pub async fn masked_config(services: &Services, pack: &str, user: &str, authors:
     masked(services, pack, &config).await
 }
 
+/// Returns the stored settings and the defaults, unrendered and with secrets masked. Returns `None` if nothing says which
+/// are secret, because the pack isn't registered.
+pub(crate) async fn masked_settings(services: &Services, pack: &str) -> Result<Option<Object>> {
+    let mut values = services.catalog.config(pack).await?.map(|config| config.values.clone()).unwrap_or_default();
+    match services.catalog.config_schema(pack).await? {
+        Some(schema) => fill_defaults(&mut values, &schema.attributes),
+        None if services.catalog.pack(pack).await?.is_none() => return Ok(None),
+        None => {}
+    }
+    masked(services, pack, &values).await.map(Some)
+}
+
+/// Removes the settings that are secret now.
+pub(crate) async fn without_secrets(services: &Services, pack: &str, settings: &Object) -> Result<Value> {
+    let mut settings = Value::Object(masked(services, pack, settings).await?);
+    remove_masked(&mut settings);
+    settings.sort_all_objects();
+    Ok(settings)
+}
+
 /// Removes masked members, so that a template that reads one fails instead of passing the mask on.
 fn remove_masked(value: &mut Value) {
     match value {

@@ -47,6 +47,15 @@ impl Feature {
     pub const HIDDEN_PARTS: Self = Self { name: "Encrypted parts of large parameters", since: 8 };
     pub const TEAMS: Self = Self { name: "Teams", since: 8 };
     pub const PYTHON_SETTINGS: Self = Self { name: "Python settings of packs", since: 8 };
+    pub const INTERNAL_ACTIONS: Self = Self { name: "Internal actions", since: 9 };
+    pub const APPROVAL_BASELINES: Self = Self { name: "Asking again after a change", since: 9 };
+    pub const SHARED_WINDOWS: Self =
+        Self { name: "Several windows for an action, and windows for a pattern", since: 9 };
+    pub const PLAYBOOKS: Self = Self { name: "core.playbook", since: 9 };
+    pub const HOST_FORMAT: Self = Self { name: "format: host", since: 9 };
+    pub const REMOTE_FILES: Self = Self { name: "File parameters of remote actions", since: 9 };
+    pub const REMOTE_STOPS: Self = Self { name: "Stopping the remote commands of a lost node", since: 9 };
     pub const SECOND_EDITION: Self = Self { name: "Edition 2", since: 9 };
+    pub const NESTED_ALERTS: Self = Self { name: "The failure trigger for nested runs", since: 9 };
     pub const LONG_CRONTAB_STEPS: Self = Self { name: "A crontab step that exceeds its range", since: 9 };
 }

@@ -1,14 +1,21 @@
 //! The policy `action.approval`: each execution of an action [waits](super::awaited_approvals) for an approval of its own.
 
+use std::sync::Arc;
+
+use expr::FetchedKeys;
 use model::execution::{Continuation, UntrustedText};
-use model::{Id, Object, Policy};
+use model::{Execution, Id, Object, Policy, ResourceSnapshot};
 use serde_json::Value;
 
+use super::baseline::pack_of;
+use super::changes::can_quote_settings;
 use super::{AdmittedExecution, ExecutionRequest, Origin, awaited_approvals, inquiry_settings};
 use crate::executions::record::secrets::ExecutionSecrets;
 use crate::executions::show::mask::ExecutionMask;
 use crate::executions::show::view;
 use crate::executions::wait::approval;
+use crate::rendering::pack_config::masked_settings;
+use crate::services::catalog::Plan;
 use crate::{Result, Services};
 
 pub const POLICY: &str = "action.approval";
@@ -19,23 +26,63 @@ const MAX_PARAMETER_CHARS: usize = 6_000;
 /// Length to which each parameter is cut if they don't fit together.
 const SHORT_PARAMETER_CHARS: usize = 300;
 
-/// Puts the policy's approval in front of an execution. `continuation` is that of the re-run which it is or belongs to.
+pub(super) async fn find(services: &Services, action: &str) -> Result<Option<Arc<Policy>>> {
+    Ok(services.catalog.policies_of(action).await?.iter().find(|policy| policy.policy_type == POLICY).cloned())
+}
+
+pub(super) fn approval_id(guarded: Id) -> Id {
+    Id::derive("policy-approval", guarded.time(), &[&guarded.to_string()])
+}
+
+/// Puts the policy's approval in front of a new execution. `continuation` is that of the re-run which it is or belongs to.
 pub(super) async fn add_approval(
     services: &Services,
     policy: &Policy,
     admitted: &mut AdmittedExecution,
     continuation: Option<Box<Continuation>>,
 ) -> Result<()> {
-    let guarded = &admitted.execution;
+    let snapshots = admitted.snapshots.first_chunk().cloned();
+    let approval = question(services, policy, &admitted.execution, snapshots, continuation).await?;
+    admitted.execution.policy_approval = Some(approval.execution.id);
+    awaited_approvals::add(services, admitted, approval)
+}
+
+/// Returns the policy's approval of an execution. `snapshots` are those of its action and runner, unless they are stored.
+pub(super) async fn question(
+    services: &Services,
+    policy: &Policy,
+    guarded: &Execution,
+    snapshots: Option<[Arc<ResourceSnapshot>; 2]>,
+    continuation: Option<Box<Continuation>>,
+) -> Result<AdmittedExecution> {
+    let snapshots = match snapshots {
+        Some(snapshots) => snapshots,
+        None => {
+            let plan = Plan::of_execution(services, guarded).await?;
+            [plan.action_snapshot.clone(), plan.runner_snapshot.clone()]
+        }
+    };
+    let shown = shown_parameters(services, guarded, snapshots).await?;
     let mut parameters = policy.parameters.clone();
     parameters.retain(|_, value| !value.is_null());
     parameters.entry("title").or_insert_with(|| format!("Run {}?", guarded.action).into());
     let introduction = parameters.get("details").and_then(Value::as_str).unwrap_or_default();
-    let details = format!("{introduction}\n\n{}", describe(services, policy, admitted).join("\n"));
+    let details = format!("{introduction}\n\n{}", describe(services, policy, guarded, shown).join("\n"));
     parameters.insert("details".to_owned(), details.trim().into());
-    let mut continuation = continuation.unwrap_or_default();
+    let request = request(services, guarded, parameters, continuation)?;
+    awaited_approvals::prepare_with_baseline(services, guarded, approval_id(guarded.id), request).await
+}
+
+/// Returns the request for `core.approve` on behalf of an execution.
+pub(super) fn request(
+    services: &Services,
+    guarded: &Execution,
+    parameters: Object,
+    continuation: Option<Box<Continuation>>,
+) -> Result<ExecutionRequest> {
+    let mut continuation = continuation.unwrap_or_default().inherit();
     continuation.requesters.extend(approval::requesters(guarded).map(str::to_owned));
-    let request = ExecutionRequest {
+    Ok(ExecutionRequest {
         // The details quote the requester's text, so nothing may be rendered.
         origin: Origin::Retry,
         untrusted: UntrustedText { parameters: parameters.keys().cloned().collect(), ..UntrustedText::default() },
@@ -46,16 +93,14 @@ pub(super) async fn add_approval(
         // Its context contains that of the guarded execution.
         secrets: ExecutionSecrets::open(services, guarded)?.texts,
         ..ExecutionRequest::default()
-    };
-    let id = Id::derive("policy-approval", guarded.id.time(), &[&guarded.id.to_string()]);
-    admitted.execution.policy_approval = Some(id);
-    awaited_approvals::add(services, admitted, id, request).await
+    })
 }
 
 /// Returns the lines that say what the approval covers.
-fn describe(services: &Services, policy: &Policy, admitted: &AdmittedExecution) -> Vec<String> {
-    let execution = &admitted.execution;
+fn describe(services: &Services, policy: &Policy, execution: &Execution, parameters: Object) -> Vec<String> {
     let mut lines = vec![format!("Action: {}", execution.action), format!("Policy: {}", policy.reference)];
+    let revision = execution.pinned.as_ref().and_then(|pinned| pinned.packs.get(pack_of(execution)));
+    lines.extend(revision.map(|revision| format!("Revision: {revision}")));
     lines.extend(execution.root_action.iter().map(|workflow| format!("Workflow: {workflow}")));
     lines.extend(execution.cause.iter().map(|cause| format!("Rule: {}", cause.rule_ref)));
     lines.extend(execution.pool.unless_default().map(|pool| format!("Pool: {pool}")));
@@ -71,7 +116,7 @@ fn describe(services: &Services, policy: &Policy, admitted: &AdmittedExecution) 
     }
     // As JSON, a value can't pass for further lines.
     let line = |(name, value): (String, Value)| format!("\n  {}: {value}", name.escape_debug());
-    let parameters: Vec<String> = shown_parameters(services, admitted).into_iter().map(line).collect();
+    let parameters: Vec<String> = parameters.into_iter().map(line).collect();
     if parameters.is_empty() {
         lines.push("Parameters: none".to_owned());
     } else if parameters.iter().map(|line| line.chars().count()).sum::<usize>() <= MAX_PARAMETER_CHARS {
@@ -88,15 +133,48 @@ fn describe(services: &Services, policy: &Policy, admitted: &AdmittedExecution) 
 }
 
 /// Returns the given parameters and the action's defaults, with secrets masked.
-fn shown_parameters(services: &Services, admitted: &AdmittedExecution) -> Object {
-    let [action, runner, ..] = &admitted.snapshots[..] else { return Object::new() };
-    let mut execution = admitted.execution.clone();
-    let parameters = execution.parameters.to_mut();
+async fn shown_parameters(
+    services: &Services,
+    execution: &Execution,
+    [action, runner]: [Arc<ResourceSnapshot>; 2],
+) -> Result<Object> {
+    let (mut complete, mut unrendered) = (execution.clone(), Vec::new());
+    let parameters = complete.parameters.to_mut();
     parameters.retain(|_, value| !value.is_null());
     for (name, schema) in action.body["parameters"].as_object().into_iter().flatten() {
-        if !schema["default"].is_null() && schema["immutable"] != true {
-            parameters.entry(name).or_insert_with(|| schema["default"].clone());
+        if !schema["default"].is_null() && !parameters.contains_key(name) {
+            parameters.insert(name.clone(), schema["default"].clone());
+            unrendered.push(name.clone());
         }
     }
-    ExecutionMask::new(services, &execution, action.clone(), runner.clone(), true).parameters_by_name()
+    let mut shown = ExecutionMask::new(services, &complete, action, runner, true).parameters_by_name();
+    // Templates get only masked values, because a filter could make a secret unrecognizable.
+    let (mut vars, pack) = (shown.clone(), pack_of(execution));
+    let mut unavailable = vec!["st2kv", "action_context"];
+    match masked_settings(services, pack).await? {
+        Some(settings) if can_quote_settings(services, execution, pack).await? => {
+            vars.insert("config_context".to_owned(), settings.into());
+        }
+        _ => unavailable.push("config_context"),
+    }
+    for name in unrendered {
+        let Some(default) = shown.get_mut(&name) else { continue };
+        let render = || preview(default, &unavailable, &expr::Context { vars: &vars, keys: &FetchedKeys::default() });
+        *default = budget::wait::compute(render).await;
+        vars.insert(name, default.clone());
+    }
+    Ok(shown)
+}
+
+/// Renders a default for people. A template stays as it is if it fails, or names a variable that is unavailable.
+fn preview(default: &Value, unavailable: &[&str], context: &expr::Context<'_>) -> Value {
+    let below = |value| preview(value, unavailable, context);
+    match default {
+        Value::String(text) if !unavailable.iter().any(|name| text.contains(name)) => {
+            expr::render_text(text, context).map_or_else(|_| default.clone(), Value::from)
+        }
+        Value::Array(items) => items.iter().map(below).collect(),
+        Value::Object(members) => members.iter().map(|(name, value)| (name.clone(), below(value))).collect(),
+        _ => default.clone(),
+    }
 }

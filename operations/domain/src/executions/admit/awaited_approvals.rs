@@ -1,26 +1,27 @@
-//! Approvals in front of an execution. They are its children, and are stored in the same commit. The execution is
-//! `delayed` until all are approved or one isn't.
+//! Approvals in front of an execution, which is `delayed` until all are approved or one isn't. They are its children, or
+//! [renewals](super::renewal) that belong to a workflow above it.
 
 use bus::Queue;
 use model::execution::context::Field;
-use model::{Execution, ExecutionContext, Id, Status};
+use model::{Execution, ExecutionContext, Id, Resource as _, Status, Timestamp};
+use store::{Condition, StoreExt};
 
 use super::prepare::prepare;
-use super::{AdmittedExecution, ExecutionRequest};
-use crate::executions::record::update::{advance, update};
+use super::{AdmittedExecution, ExecutionRequest, baseline};
+use crate::executions::control::cancel::{is_below_stopped_workflow, mark_canceled};
+use crate::executions::record::unfinished;
+use crate::executions::record::update::{advance, set_error, update};
 use crate::executions::show::view;
 use crate::executions::wait::approval;
-use crate::executions::{mark_canceled, set_error};
 use crate::{DomainError, Result, Services};
 
-/// Lets an execution wait for the approval that `request` describes, which gets the derived `id`.
-pub(super) async fn add(
+/// Returns the approval that `request` describes, as a child of `guarded` with the derived `id`.
+pub(super) async fn prepare_below(
     services: &Services,
-    admitted: &mut AdmittedExecution,
+    guarded: &Execution,
     id: Id,
     request: ExecutionRequest,
-) -> Result<()> {
-    let guarded = &mut admitted.execution;
+) -> Result<AdmittedExecution> {
     let parent = ExecutionContext { execution_id: Field::new(guarded.id), ..guarded.context.clone() };
     let mut context = ExecutionContext { parent: Field::new(parent), ..ExecutionContext::default() };
     context.join_trace(guarded.trace_id());
@@ -28,67 +29,148 @@ pub(super) async fn add(
         id: Some(id),
         context,
         parent: Some(guarded.id),
+        nested_runs: guarded.nested_runs.clone(),
         root_action: guarded.governing_action().map(str::to_owned),
         depth: guarded.depth.saturating_add(1),
         ..request
     };
-    admitted.approvals.push(prepare(services, request).await?);
-    guarded.awaited_approvals.push(id);
-    // Recovery watches the approvals instead.
-    guarded.check_at = None;
-    if guarded.status != Status::Delayed {
-        advance(guarded, Status::Delayed, services.now())?;
-    }
+    Box::pin(prepare(services, request)).await
+}
+
+/// Like [`prepare_below`], for an approval of everything that `guarded` can run.
+pub(super) async fn prepare_with_baseline(
+    services: &Services,
+    guarded: &Execution,
+    id: Id,
+    request: ExecutionRequest,
+) -> Result<AdmittedExecution> {
+    let mut approval = prepare_below(services, guarded, id, request).await?;
+    let packs = match guarded.action_is_workflow {
+        true => baseline::all_packs(services).await?,
+        false => vec![baseline::pack_of(guarded).to_owned()],
+    };
+    baseline::attach(services, &mut approval, packs).await?;
+    Ok(approval)
+}
+
+/// Lets a new execution wait for an approval, which is stored in the same commit.
+pub(super) fn add(services: &Services, admitted: &mut AdmittedExecution, approval: AdmittedExecution) -> Result<()> {
+    begin_wait(&mut admitted.execution, approval.execution.id, services.now())?;
+    admitted.approvals.push(approval);
     Ok(())
 }
 
-/// Says why an approval has ended without success.
-pub(super) async fn reason_for_refusal(services: &Services, approval: &Execution) -> Result<String> {
-    let result = view::result(services, approval).await?;
-    Ok(result["error"].as_str().unwrap_or("Its approval was canceled").to_owned())
+pub(super) fn begin_wait(guarded: &mut Execution, approval: Id, now: Timestamp) -> Result<()> {
+    guarded.awaited_approvals.push(approval);
+    guarded.waits_for.extend(guarded.permits.drain(..).map(|permit| permit.key));
+    // Recovery watches the approvals instead.
+    guarded.check_at = None;
+    if guarded.status == Status::Delayed { Ok(()) } else { advance(guarded, Status::Delayed, now) }
 }
 
-/// Passes the end of an approval on to the execution that waits for it, and the end of an execution to its open approvals.
+/// Ends an execution that wasn't approved. The approval stays in its list, which tells a retry that it wasn't given.
+pub(super) fn fail(guarded: &mut Execution, reason: &str, now: Timestamp) -> Result<()> {
+    set_error(guarded, &format!("Not approved. {reason}"));
+    advance(guarded, Status::Failed, now)
+}
+
+/// Says why an approval has ended without success; `None` if it is open, or was given.
+pub(super) async fn refusal(services: &Services, approval: &Execution) -> Result<Option<String>> {
+    if !approval.status.is_completed() || approval.status == Status::Succeeded {
+        return Ok(None);
+    }
+    let result = view::result(services, approval).await?;
+    Ok(Some(result["error"].as_str().unwrap_or("Its approval was canceled").to_owned()))
+}
+
+fn unless_deleted(error: DomainError) -> Result<()> {
+    if matches!(error, DomainError::NotFound(_)) { Ok(()) } else { Err(error) }
+}
+
+/// Passes the end of an approval on to the executions that wait for it, and the end of an execution to its open approvals.
 /// May be repeated.
 pub(crate) async fn on_completed(services: &Services, execution: &Execution) -> Result<()> {
-    let unless_deleted = |error| if matches!(error, DomainError::NotFound(_)) { Ok(()) } else { Err(error) };
-    let renewed = execution.continuation.as_ref().map(|known| known.approvals.as_slice()).unwrap_or_default();
-    for id in renewed.iter().chain(&execution.policy_approval) {
+    let mut approvals = execution.continuation.as_ref().map(|known| known.approvals.clone()).unwrap_or_default();
+    approvals.extend(execution.policy_approval);
+    if execution.consents().iter().any(|consent| consent.holder == execution.id) {
+        let renewals = unfinished::with_status(unfinished::statuses())
+            .and(Condition::Eq("parent", execution.id.into()))
+            .and(Condition::Eq("runner", approval::RUNNER.into()))
+            .and(Condition::Absent("workflow_execution"));
+        approvals.extend(services.store.ids(Execution::COLLECTION, &renewals).await?);
+    }
+    if execution.workflow_execution.is_some() && !execution.consents().is_empty() {
+        approvals.extend(Box::pin(obsolete_renewal(services, execution)).await?);
+    }
+    for id in approvals {
         let user = execution.context.cancelled_by.as_deref().unwrap_or(&services.settings.system_user);
-        mark_canceled(services, *id, None, user).await.map(drop).or_else(unless_deleted)?;
+        mark_canceled(services, id, None, user).await.map(drop).or_else(unless_deleted)?;
     }
     match execution.parent {
-        Some(guarded) if execution.runner_type == approval::RUNNER && execution.workflow_execution.is_none() => {
-            Box::pin(release(services, guarded, execution)).await.or_else(unless_deleted)
-        }
+        Some(guarded) if approval::is_guard(execution) => Box::pin(release_all(services, guarded, execution)).await,
         _ => Ok(()),
     }
 }
 
-async fn release(services: &Services, guarded: Id, approval: &Execution) -> Result<()> {
-    let refusal = match approval.status {
-        Status::Succeeded => None,
-        _ => Some(reason_for_refusal(services, approval).await?),
-    };
-    let guarded = update(services, guarded, |guarded, now| {
-        if guarded.status.is_completed() || !guarded.awaited_approvals.contains(&approval.id) {
-            return Ok(false);
+/// Returns the renewal for which a task waited when it ended, if that can't be decided because of a cancellation.
+async fn obsolete_renewal(services: &Services, task: &Execution) -> Result<Option<Id>> {
+    let Some(&id) = task.awaited_approvals.last() else { return Ok(None) };
+    let Some(approval) = services.store.read::<Execution>(id).await? else { return Ok(None) };
+    Ok((is_renewal(&approval) && is_below_stopped_workflow(services, &approval).await?).then_some(id))
+}
+
+fn is_renewal(approval: &Execution) -> bool {
+    approval.coverage.as_ref().is_some_and(|coverage| !coverage.renews.is_empty())
+}
+
+async fn release_all(services: &Services, guarded: Id, approval: &Execution) -> Result<()> {
+    let (refusal, mut affected) = (refusal(services, approval).await?, vec![guarded]);
+    if is_renewal(approval) {
+        // The tasks are canceled with their workflow, and must not count as failed.
+        if approval.status == Status::Canceled && is_below_stopped_workflow(services, approval).await? {
+            return Ok(());
         }
-        match &refusal {
+        let in_trace = Condition::Eq("trace", approval.trace_id().into());
+        let (query, mut after) = (unfinished::with_status(unfinished::statuses()).and(in_trace), None);
+        let before = budget::Budget::mark();
+        while let Some(mut page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+            page.retain(|task| task.id != guarded && task.consents().iter().any(|consent| consent.holder == guarded));
+            affected.extend(page.iter().map(|task| task.id));
+            before.refund();
+        }
+    }
+    let before = budget::Budget::mark();
+    for id in affected {
+        release(services, id, approval, refusal.as_deref()).await.or_else(unless_deleted)?;
+        before.refund();
+    }
+    Ok(())
+}
+
+async fn release(services: &Services, guarded: Id, approval: &Execution, refusal: Option<&str>) -> Result<()> {
+    let guarded = update(services, guarded, |guarded, now| {
+        // A nested workflow passes the approver on to its later tasks.
+        let is_covered = guarded.status.is_unclaimed() || guarded.action_is_workflow;
+        let has_new_approver = is_covered && guarded.add_approvers(approval::approver(approval).as_slice());
+        if guarded.status.is_completed() || !guarded.awaited_approvals.contains(&approval.id) {
+            // The new revision keeps it from beginning to wait for an approval that it has just seen open.
+            return Ok(has_new_approver || guarded.status.is_unclaimed());
+        }
+        match refusal {
             None => guarded.awaited_approvals.retain(|id| *id != approval.id),
-            // The approval stays in the list, which tells a retry policy that it wasn't given.
-            Some(reason) if guarded.policy_approval.is_some() => {
-                set_error(guarded, &format!("Not approved. {reason}"));
-                advance(guarded, Status::Failed, now)?;
-            }
+            Some(reason) if guarded.policy_approval.is_some() || is_renewal(approval) => fail(guarded, reason, now)?,
             // The runner of a re-run reports the refusal.
             Some(_) => guarded.awaited_approvals.clear(),
         }
         if guarded.awaited_approvals.is_empty() {
-            guarded.check_at = Some(guarded.earliest_start().max(now).saturating_add(services.settings.redrive_after));
+            // It may have waited for a window, which can have changed since.
+            guarded.check_at = Some(guarded.ready_at().max(now).saturating_add(services.settings.redrive_after));
         }
         Ok(true)
     });
-    services.enqueue_execution(Queue::Schedule, guarded.await?).await;
+    let guarded = guarded.await?;
+    if guarded.status.is_unclaimed() {
+        services.enqueue_execution(Queue::Schedule, guarded).await;
+    }
     Ok(())
 }

@@ -58,7 +58,7 @@ pub(super) fn questions(history: &History, proposal: &Proposal) -> Vec<Question>
 
 impl Proposal {
     /// Returns `true` if the re-run repeats the approval with the same deciders, and starts nothing beside it.
-    fn begins_by_asking(&self, latest: &PastApproval) -> bool {
+    pub fn begins_by_asking(&self, latest: &PastApproval) -> bool {
         let Place { task, items } = &latest.place;
         self.tasks.iter().all(|named| {
             // The edited input of a child workflow could name other deciders.

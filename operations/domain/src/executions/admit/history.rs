@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use budget::Budget;
+use model::execution::coverage::Coverage;
 use model::{Execution, Id, Status, Timestamp, Versioned};
 use store::{Query, StoreExt};
 
@@ -30,6 +31,8 @@ pub(super) struct History {
 
 #[derive(Debug)]
 pub(super) struct PastRun {
+    pub id: Id,
+    pub coverage: Option<Box<Coverage>>,
     pub started_at: Timestamp,
     pub requesters: Vec<String>,
     pub secrets: SecretTexts,
@@ -68,6 +71,15 @@ pub(super) struct Deciders {
 pub(super) enum Definition {
     Pack { name: String, revision: Id },
     Action { reference: String, snapshot: Id },
+}
+
+impl Definition {
+    pub fn pack(&self) -> &str {
+        match self {
+            Self::Pack { name, .. } => name,
+            Self::Action { reference, .. } => reference.split('.').next().unwrap_or_default(),
+        }
+    }
 }
 
 impl History {
@@ -111,6 +123,8 @@ impl History {
     fn add_run(&mut self, services: &Services, run: &Execution) -> Result<()> {
         self.add_revisions(run);
         self.runs.push(PastRun {
+            id: run.id,
+            coverage: run.coverage.clone(),
             started_at: run.start_timestamp,
             requesters: approval::requesters(run).map(str::to_owned).collect(),
             secrets: ExecutionSecrets::open(services, run)?.texts,

@@ -14,6 +14,8 @@
 //! The policies `action.approval` ([`approval_policy`]) and `action.window` ([`window`]) apply to all of them alike.
 //! So do the [choices](super::wait::choices) of parameters, for which a call or a re-run may start the action that lists them.
 //!
+//! An approval records a [`baseline`]. The work that it [covers](consents) [asks again](renewal) if that has changed.
+//!
 //! Work of a team [acts as that team](acting_team), whoever asks for it.
 //!
 //! Each kind has its own scope of [files](input_files) that it may name.
@@ -25,8 +27,11 @@ mod admitted;
 pub mod approval_policy;
 pub mod authorship;
 pub(crate) mod awaited_approvals;
+mod baseline;
 mod behavior;
 mod call;
+mod changes;
+pub(crate) mod consents;
 mod coverage;
 pub(crate) mod deferred_defaults;
 pub mod direct_start;
@@ -38,10 +43,13 @@ mod history;
 mod input_files;
 mod inquiry_settings;
 mod live_parameters;
+mod nested_runs;
 mod null_texts;
 mod prepare;
 pub mod reapproval;
+pub(crate) mod recheck;
 mod recursion;
+pub mod renewal;
 mod repeat;
 mod request;
 mod task;
@@ -57,7 +65,7 @@ pub use self::firing::RuleFiring;
 pub use self::history::{generations, workflow_behind};
 pub use self::inquiry_settings::fractional_ttl;
 pub(crate) use self::live_parameters::ParameterSource;
-pub use self::prepare::{check_enabled, check_parameters};
+pub use self::prepare::{check_caller, check_enabled, check_parameters};
 pub use self::repeat::{Rerun, RerunOptions, Retry};
 pub(crate) use self::request::{ExecutionRequest, Origin};
 pub use self::task::Task;
@@ -79,7 +87,10 @@ pub enum Work<'a> {
 /// disabled, or a parameter is invalid.
 pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result<AdmittedExecution>> {
     Box::pin(async move {
+        let entitled = recheck::entitled_users(services, &work).await?;
         let files = input_files::FileScope::of(&work);
+        let workflow = if let Work::Task(task) = &work { Some(task.parent) } else { None };
+        let is_rerun = matches!(work, Work::Rerun(_));
         let request = match work {
             Work::Call(call) => call.into_request(services).await?,
             Work::Rule(firing) => firing.into_request(services).await?,
@@ -89,14 +100,20 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
         };
         let continuation = request.continuation.clone();
         let mut admitted = prepare::prepare(services, request).await?;
+        if is_rerun {
+            Box::pin(repeat::require_valid(services, &admitted)).await?;
+        }
+        admitted.execution.admitted_for = entitled;
         files.admit(services, &mut admitted).await?;
+        if let Some(workflow) = workflow.filter(|_| admitted.failure.is_none()) {
+            consents::admit_task(services, workflow, &mut admitted).await?;
+        }
         if admitted.failure.is_none() && admitted.execution.continued().is_some() {
             Box::pin(reapproval::add_approvals(services, &mut admitted)).await?;
         }
         if admitted.failure.is_none() {
-            let policies = services.catalog.policies_of(&admitted.execution.action).await?;
-            if let Some(policy) = policies.iter().find(|policy| policy.policy_type == approval_policy::POLICY) {
-                Box::pin(approval_policy::add_approval(services, policy, &mut admitted, continuation)).await?;
+            if let Some(policy) = approval_policy::find(services, &admitted.execution.action).await? {
+                Box::pin(approval_policy::add_approval(services, &policy, &mut admitted, continuation)).await?;
             }
             window::admit(services, &mut admitted.execution).await?;
         }
@@ -104,9 +121,18 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
     })
 }
 
+/// Fails if an action has attributes that some node of the cluster would reject or ignore.
+pub fn require_support(services: &Services, action: &model::Action) -> Result<()> {
+    if action.internal {
+        services.require(Feature::INTERNAL_ACTIONS)?;
+    }
+    super::wait::choices::require_support(services, action)
+}
+
 /// Fails if some node of the cluster would admit work without regard to a policy.
 pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
     match policy.policy_type.as_str() {
+        _ if policy.has_pattern() => services.require(Feature::SHARED_WINDOWS),
         approval_policy::POLICY | window::POLICY => services.require(Feature::START_POLICIES),
         _ => Ok(()),
     }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use expr::params::ParamError;
 use model::execution::UntrustedText;
 use model::execution::context::Field;
+use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::time::MAX_DURATION;
 use model::{Execution, Id, Object, PackBehavior, PinnedRevisions, PoolName, Status, StatusChange};
 use serde_json::Value;
@@ -16,7 +17,7 @@ use super::{AdmittedExecution, ExecutionRequest, Origin, inquiry_settings};
 use crate::executions::admit::authorship::author_of_action;
 use crate::executions::admit::deferred_defaults::DeferredDefaults;
 use crate::executions::admit::draft;
-use crate::executions::record::secrets;
+use crate::executions::record::{hosts, secrets};
 use crate::executions::wait::choices::{self, OnMiss};
 use crate::executions::wait::{approval, waits};
 use crate::executions::{pools, set_error};
@@ -28,6 +29,14 @@ use crate::{DomainError, Feature, Result, Services};
 
 pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) -> Result<AdmittedExecution> {
     let plan = resolve(services, &mut request).await?;
+    match request.origin {
+        Origin::Task { .. } | Origin::ChainNode { .. } => {
+            check_caller(&plan.action, request.context.parent.get().and_then(|parent| parent.pack.as_deref()))?;
+        }
+        // It repeats an approval that a workflow has asked for.
+        Origin::Retry if request.parent.is_some() => {}
+        Origin::Api | Origin::Rule | Origin::Rerun { .. } | Origin::Retry => check_caller(&plan.action, None)?,
+    }
     if plan.runner.name == approval::RUNNER {
         services.require(Feature::APPROVALS)?;
     }
@@ -38,6 +47,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     request.context.pack.set(plan.action.pack.as_str());
     request.behavior = super::behavior::choose(services, &plan, &request).await?;
     super::acting_team::assign(services, &plan, &mut request).await?;
+    super::nested_runs::record(&plan, &mut request);
     if request.draft.is_some() && !plan.is_workflow() {
         return Err(DomainError::Invalid(format!("Action \"{}\" is not a workflow.", request.action)));
     }
@@ -68,6 +78,9 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     }
     if services.settings.evaluate_untrusted_text {
         request.untrusted = UntrustedText::default();
+    }
+    if request.action == PLAYBOOK_ACTION {
+        services.require(Feature::PLAYBOOKS)?;
     }
     if request.action == "core.http"
         && request.parameters.get("body").is_some_and(|body| body.is_object() || body.is_array())
@@ -183,6 +196,17 @@ fn change_text(error: DomainError, change: impl FnOnce(String) -> String) -> Dom
     }
 }
 
+/// Fails if an action is internal, unless `calling_pack`, the pack of the workflow that calls it, is its own.
+pub fn check_caller(action: &model::Action, calling_pack: Option<&str>) -> Result<()> {
+    if action.is_callable_from(calling_pack) {
+        return Ok(());
+    }
+    Err(DomainError::Invalid(format!(
+        "Action \"{}\" is internal: only the workflows of pack \"{}\" can run it.",
+        action.reference, action.pack
+    )))
+}
+
 pub fn check_enabled(plan: &Plan) -> Result<()> {
     if plan.action.enabled {
         return Ok(());
@@ -226,6 +250,9 @@ fn build(
         Some(definition) => Arc::new(draft::snapshot(&plan.action_snapshot, definition)),
         None => plan.action_snapshot.clone(),
     };
+    // After a failure, the parameters are still templates.
+    let hosts =
+        hosts::in_request(plan, &parameters, &request.secrets, &request.placeholders).filter(|_| failure.is_none());
     let mut execution = Execution {
         id,
         liveaction_id: Execution::liveaction_of(id),
@@ -244,9 +271,11 @@ fn build(
         cause: request.cause,
         parent: request.parent,
         root_action: request.root_action,
+        nested_runs: request.nested_runs,
         root_key: request.root_key,
         depth: request.depth,
         authors: request.draft_authors,
+        admitted_for: Vec::new(),
         log: vec![StatusChange { timestamp: now, status: Status::Requested }],
         start_timestamp: now,
         end_timestamp: None,
@@ -271,10 +300,16 @@ fn build(
         awaited_approvals: Vec::new(),
         awaits_choices: false,
         policy_approval: None,
+        coverage: None,
+        hosts,
+        approved_by: Vec::new(),
         window_wait: None,
         cancel_mode: model::execution::CancelMode::default(),
+        forced_by: None,
+        hidden_failure: None,
         workflow_revisions: model::WorkflowRevisions::default(),
         external: None,
+        remote_work: None,
         released_at: None,
         pinned: request.pinned,
         expires_at: None,

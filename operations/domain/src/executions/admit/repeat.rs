@@ -2,17 +2,17 @@
 
 use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
 use model::execution::{Continuation, UntrustedText};
-use model::{Execution, ExecutionContext, Id, Object};
+use model::{Execution, ExecutionContext, Id, Object, Resource as _};
 
 use super::history::History;
-use super::{ExecutionRequest, Origin, Requester, Work, acting_team, edits};
-use crate::access::rights;
+use super::{AdmittedExecution, ExecutionRequest, Origin, Requester, Work, acting_team, edits};
+use crate::access::{acting, rights};
 use crate::executions::admit::{draft, untrusted};
 use crate::executions::control::steering;
 use crate::executions::pools::PoolRequest;
 use crate::executions::record::secrets::{self, ExecutionSecrets};
 use crate::secrets::external_secrets::check_rerun;
-use crate::{Result, Services};
+use crate::{DomainError, Result, Services};
 
 /// A user's request to run an execution again, or to continue its workflow from some tasks.
 #[derive(Debug, Clone)]
@@ -91,7 +91,7 @@ impl Rerun<'_> {
                 steering::require_steer(services, user, original).await?;
             }
         }
-        context.server.acting_team = original.context.server.acting_team.clone();
+        context.server.acting_team = acting::current(services, original).await?.context.server.acting_team.clone();
         request.unchanged = request.parameters.keys().filter(|name| !changed.contains(*name)).cloned().collect();
         // Schemas limit what a user may pass to an action, so they apply to whoever roles limit.
         let is_validated = !changed.is_empty() && requester.is_some() && services.rbac.is_on();
@@ -112,6 +112,19 @@ impl Rerun<'_> {
         context.server.rerun.set(RerunLink { original: Field::new(original.id), tasks, reset, ..RerunLink::default() });
         Ok(ExecutionRequest { origin: Origin::Rerun { is_validated }, context, delay, id, ..request })
     }
+}
+
+/// Refuses a re-run that could only fail, so that it leaves no execution and raises no alert.
+pub(super) async fn require_valid(services: &Services, rerun: &AdmittedExecution) -> Result<()> {
+    if let Some(failure) = &rerun.failure {
+        return Err(DomainError::Invalid(failure.clone()));
+    }
+    let Some(workflows) = services.workflows().filter(|_| rerun.execution.continued().is_some()) else { return Ok(()) };
+    // A repeated request gets the execution of the first.
+    if services.store.get(Execution::COLLECTION, rerun.execution.id).await?.is_some() {
+        return Ok(());
+    }
+    workflows.check_rerun(&rerun.execution).await
 }
 
 /// Adds what a re-run from tasks takes over from all earlier runs of its workflow, and checks its edits.

@@ -7,7 +7,7 @@
 //! | [its pack's files](needing_pack_files) | an action that runs code | it completes |
 //! | [its pack's revision](workflows) | a workflow | it completes |
 //! | [its record](finished) | an execution | everything that follows its completion is done |
-//! | [the records of its tasks](needing_tasks) | a workflow | it and all workflows above it have completed |
+//! | [the records of its tasks](needing_tasks) | an execution | it and all workflows above it are old enough to be deleted |
 //! | [its trigger instance](awaited_events) | an event in a window or a queue | it fires or is dropped |
 
 use std::collections::HashSet;
@@ -25,8 +25,6 @@ const PAGE_SIZE: usize = 500;
 
 /// Statuses of executions that may start as soon as there is a runner for them.
 pub const QUEUED: [Status; 2] = [Status::Requested, Status::Scheduled];
-/// Statuses of executions that no runner has claimed.
-pub const NOT_STARTED: [Status; 3] = [Status::Requested, Status::Delayed, Status::Scheduled];
 /// Statuses of executions that have to carry out a request to cancel, pause or resume.
 pub const IN_TRANSITION: [Status; 3] = [Status::Canceling, Status::Pausing, Status::Resuming];
 
@@ -98,11 +96,15 @@ pub async fn continues(services: &Services, execution: &Execution) -> Result<boo
     Ok(execution.postrun_pending && policies.iter().any(|policy| retry_policy::next_retry(policy, execution).is_some()))
 }
 
-/// Returns the unfinished workflows that started before a time, and all workflows below them.
+/// Returns the executions that had started but not ended at a time, and all workflows below them. Re-runs and renewed
+/// approvals depend on their children.
 pub async fn needing_tasks(services: &Services, before: Timestamp) -> Result<HashSet<Id>, StoreError> {
     let mut unvisited = Vec::new();
-    for status in statuses() {
-        let old = Query::eq("status", status).and(is_workflow()).and(Condition::Lt("start_timestamp", before.into()));
+    for status in Status::ALL {
+        let mut old = Query::eq("status", status).and(Condition::Lt("start_timestamp", before.into()));
+        if status.is_completed() {
+            old = old.and(is_workflow()).and(Condition::Ge("end_timestamp", before.into()));
+        }
         unvisited.extend(services.store.ids(Execution::COLLECTION, &old.order(Order::Asc("start_timestamp"))).await?);
     }
     let mut found: HashSet<Id> = unvisited.iter().copied().collect();

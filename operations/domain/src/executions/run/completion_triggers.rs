@@ -2,19 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use model::execution::remote_work::{HOSTS_FIELD, with_warning};
 use model::{Execution, Id, Json, JsonMap, Object, ResultValue, Status, Timestamp, TriggerInstance, texts};
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
 
 use crate::access::rights::limited;
 use crate::datastore::DatastoreCaller;
-use crate::executions::show::{fault, view};
+use crate::executions::control::cancel::root_of;
+use crate::executions::show::failure::{Failure, MAX_CAUSE_CHARS};
+use crate::executions::show::view;
 use crate::executions::wait::approval;
 use crate::rendering::render_for;
 use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER, pending_instance};
-use crate::{DomainError, Result, Services};
-
-const MAX_CAUSE_CHARS: usize = 500;
+use crate::{DomainError, Feature, Result, Services};
 
 const DEFAULT_ROUTE: &str = "notify.default";
 
@@ -55,60 +56,70 @@ pub(crate) async fn action_trigger(services: &Services, execution: &Execution) -
 /// Returns `true` if a rule wants to know that an execution has ended with this status, unless it is retried. The
 /// cancellation of a retry or a workflow may hide a failure.
 pub(crate) async fn reports_failure(services: &Services, execution: &Execution, status: Status) -> Result<bool> {
-    // An alert that fails must not cause another one.
-    let is_alert = execution
-        .cause
-        .as_ref()
-        .is_some_and(|cause| FAILURE_TRIGGER.strip_prefix("core.") == Some(cause.trigger_type_name.as_str()));
-    let may_hide_failure = status == Status::Canceled && (execution.is_orquesta() || retried(execution).is_some());
-    let is_failed_run = (status.is_failed() || may_hide_failure) && execution.parent.is_none() && !is_alert;
+    // The request or execution that needed the choices reports their failure.
+    if execution.context.server.choices_for.is_present() {
+        return Ok(false);
+    }
+    let may_hide_failure = status == Status::Canceled
+        && (execution.action_is_workflow || retried(execution).is_some() || execution.remote_work.is_some());
+    let is_run =
+        execution.parent.is_none() || (execution.is_called_from_outside() && services.supports(Feature::NESTED_ALERTS));
+    let is_failed_run = (status.is_failed() || may_hide_failure) && is_run && !is_alert(execution);
     Ok(is_failed_run && !services.catalog.rules_of(FAILURE_TRIGGER).await?.is_empty())
 }
 
-/// Returns the instance of the failure trigger for an execution that isn't retried.
+/// Returns `true` for an execution that reports a failure. If it fails itself, that must not cause another one.
+fn is_alert(execution: &Execution) -> bool {
+    let name = execution.cause.as_ref().map(|cause| cause.trigger_type_name.as_str());
+    name == FAILURE_TRIGGER.strip_prefix("core.")
+}
+
+fn failure_id(execution: &Execution) -> Id {
+    follower_id("failure-trigger", execution, &[])
+}
+
+/// Returns the instance of the failure trigger for an execution that isn't retried at once.
 pub(crate) async fn failure_trigger(services: &Services, execution: &Execution) -> Result<Option<TriggerInstance>> {
     if !reports_failure(services, execution, execution.status).await? {
         return Ok(None);
     }
-    let (mut cause, mut result) = cause_and_result(services, execution).await?;
-    let is_only_canceled = execution.status == Status::Canceled && !has_workflow_errors(&result);
-    if is_only_canceled || approval::was_refused(execution) {
+    if let Some(root) = root_of(services, execution).await?
+        && services.store.read::<Execution>(root).await?.is_some_and(|root| is_alert(&root))
+    {
+        return Ok(None);
+    }
+    let Failure { mut cause, mut task, is_cancellation } = Failure::read(services, execution).await?;
+    if is_cancellation || approval::was_refused(execution) {
         match previous_attempt(services, execution).await? {
-            Some(attempt) => {
-                let (failure, its_result) = cause_and_result(services, &attempt).await?;
-                (cause, result) = (format!("{failure} (retry: {cause})"), its_result);
+            // It was reported when this retry began to wait for a window.
+            Some(attempt) if services.store.read::<TriggerInstance>(failure_id(&attempt)).await?.is_some() => {
+                return Ok(None);
             }
-            None if is_only_canceled => return Ok(None),
+            Some(attempt) => {
+                let failure = Failure::read(services, &attempt).await?;
+                (cause, task) = (format!("{} (retry: {cause})", failure.cause), failure.task);
+            }
+            None if is_cancellation && execution.remote_work.is_none() => return Ok(None),
             None => {}
         }
     }
-    let task = fault::lasting_errors(&result).next().and_then(|error| error["task_id"].as_str());
-    let payload = json!({
+    let hosts = view::mask_values(services, execution, json!(execution.unconfirmed_hosts())).await?;
+    let cause = with_warning(&format!("{cause:.MAX_CAUSE_CHARS$}"), &BTreeSet::from_iter(texts(Some(&hosts))));
+    let mut payload = json!({
         "execution_id": execution.id,
         "status": execution.status,
         "pack": execution.context.pack.as_deref(),
         "action_ref": execution.action,
-        "task": task.filter(|_| execution.action_is_workflow).unwrap_or_default(),
-        "cause": format!("{cause:.MAX_CAUSE_CHARS$}"),
+        "task": task,
+        "cause": cause,
+        HOSTS_FIELD: hosts,
         "user": execution.user(),
         "web_url": view::web_url(services, execution.id),
     });
-    Ok(Some(instance(services, execution, follower_id("failure-trigger", execution, &[]), FAILURE_TRIGGER, payload)))
-}
-
-async fn cause_and_result(services: &Services, execution: &Execution) -> Result<(String, Value)> {
-    let result = match execution.result_size {
-        0..=MAX_RESULT_BYTES => view::shown_result(services, execution, false).await?.into_value(),
-        _ => Value::Null,
-    };
-    let cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
-    Ok((cause, result))
-}
-
-/// Returns `true` if a canceled workflow had failed before, or if its cleanup has. A policy that cancels a task leaves an
-/// error too.
-fn has_workflow_errors(result: &Value) -> bool {
-    result["errors"].as_array().is_some_and(|errors| errors.iter().any(|error| !error["data"]["policy"].is_string()))
+    if let Some(parent) = execution.parent {
+        payload["parent"] = json!(parent);
+    }
+    Ok(Some(instance(services, execution, failure_id(execution), FAILURE_TRIGGER, payload)))
 }
 
 /// For a policy's retry, returns the live action that failed.
@@ -116,7 +127,7 @@ fn retried(execution: &Execution) -> Option<Id> {
     execution.context.server.policies.get()?.retry.get()?.retried_liveaction_id.get().copied()
 }
 
-async fn previous_attempt(services: &Services, execution: &Execution) -> Result<Option<Execution>> {
+pub(super) async fn previous_attempt(services: &Services, execution: &Execution) -> Result<Option<Execution>> {
     let Some(retried) = retried(execution) else { return Ok(None) };
     Ok(services.store.find_first::<Execution>(&Query::eq("liveaction", retried)).await?.map(|found| found.doc))
 }

@@ -9,10 +9,10 @@ use std::sync::Arc;
 use model::{Execution, TriggerInstance, Versioned};
 use store::{Batch, StoreError, StoreExt};
 
-use super::completion_triggers::{action_trigger, failure_trigger, notifications};
+use super::completion_triggers::{action_trigger, failure_trigger, notifications, previous_attempt};
 use super::retry_policy::retries;
 use crate::executions::StoredExecution;
-use crate::executions::admit::{AdmittedExecution, awaited_approvals, submit};
+use crate::executions::admit::{AdmittedExecution, awaited_approvals, consents, submit};
 use crate::executions::run::rule_keys;
 use crate::triggers::ACTION_TRIGGER;
 use crate::triggers::ownership::team_of_execution;
@@ -24,10 +24,13 @@ pub async fn needs_post_run(services: &Services, execution: &Execution) -> Resul
     if execution.notify.is_some() || execution.parent.is_some() || execution.workflow_execution.is_some() {
         return Ok(true);
     }
-    if execution.continuation.is_some() || execution.cause.as_ref().is_some_and(|cause| cause.rule_key.is_some()) {
+    if execution.coverage.is_some()
+        || execution.continuation.is_some()
+        || execution.cause.as_ref().is_some_and(|cause| cause.rule_key.is_some())
+    {
         return Ok(true);
     }
-    if !services.catalog.policies_of(&execution.action).await?.is_empty() {
+    if services.catalog.policies_of(&execution.action).await?.iter().any(|policy| !policy.has_pattern()) {
         return Ok(true);
     }
     Ok(!services.catalog.rules_of(ACTION_TRIGGER).await?.is_empty())
@@ -40,12 +43,14 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
         if !execution.status.is_completed() || !execution.postrun_pending {
             return Ok(());
         }
+        consents::record(services, &execution).await?;
         services.notify_parent_workflow(&execution).await?;
         awaited_approvals::on_completed(services, &execution).await?;
         let retries = retries(services, &execution).await?;
         let mut instances = notifications(services, &execution).await?;
         instances.extend(action_trigger(services, &execution).await?);
-        if retries.is_empty() {
+        // A window may stay closed for days.
+        if retries.iter().all(|retry| retry.execution().awaited_window(services.now()).is_some()) {
             instances.extend(Box::pin(failure_trigger(services, &execution)).await?);
         }
         for instance in &mut instances {
@@ -66,6 +71,20 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
             other => return other,
         }
     }
+}
+
+/// Reports the failed attempt before a policy's retry that has begun to wait for a window. May be repeated.
+pub(crate) async fn report_postponed_retry(services: &Services, retry: &Execution) -> Result<()> {
+    if retry.awaited_window(services.now()).is_none() {
+        return Ok(());
+    }
+    let Some(attempt) = previous_attempt(services, retry).await?.map(Box::new) else { return Ok(()) };
+    let Some(mut instance) = Box::pin(failure_trigger(services, &attempt)).await? else { return Ok(()) };
+    if services.store.read::<TriggerInstance>(instance.id).await?.is_some() {
+        return Ok(());
+    }
+    instance.team = team_of_execution(&*services.rbac.teams().await?, &attempt).map(|team| team.name.clone());
+    store_individually(services, &attempt, vec![instance]).await
 }
 
 /// Stores the instances one by one, because they are too large together. One that is too large by itself is dropped and

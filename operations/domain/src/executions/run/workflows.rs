@@ -26,7 +26,14 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
     async fn has_begun(&self, execution: Id) -> Result<bool>;
 
     /// Brings a workflow that has begun in line with its executions, after one of the two databases has lost writes.
-    async fn reconcile(&self, _execution: Id) -> Result<()> {
+    /// Returns `true` if its state was behind or missing.
+    async fn reconcile(&self, _execution: Id) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// Fails with `DomainError::Invalid` if a re-run from tasks can't continue its workflow. While the workflow state is
+    /// unavailable, that is left to the re-run's runner.
+    async fn check_rerun(&self, _rerun: &Execution) -> Result<()> {
         Ok(())
     }
 

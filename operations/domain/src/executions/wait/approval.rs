@@ -52,14 +52,25 @@ pub(crate) fn requesters(execution: &Execution) -> impl Iterator<Item = &str> {
     execution.user().into_iter().chain(execution.context.api_user.as_deref()).chain(former.map(String::as_str))
 }
 
+/// Returns the user who has given an approval. The response to another inquiry may just as well be a no.
+pub(crate) fn approver(execution: &Execution) -> Option<String> {
+    let is_given = execution.runner_type == RUNNER && execution.status == Status::Succeeded;
+    execution.context.resumed_by.get().filter(|_| is_given).cloned()
+}
+
 /// Returns `true` if the user has asked for the work that an approval guards.
 pub fn is_requester(execution: &Execution, user: &str) -> bool {
     requesters(execution).any(|requester| requester == user)
 }
 
-/// Returns `true` if an execution has failed without the approval that a policy put in front of it.
+/// Returns `true` for an approval that Squall has put in front of other work, as opposed to a task or a request.
+pub fn is_guard(execution: &Execution) -> bool {
+    execution.runner_type == RUNNER && execution.parent.is_some() && execution.workflow_execution.is_none()
+}
+
+/// Returns `true` if an execution has failed without an approval in front of it.
 pub fn was_refused(guarded: &Execution) -> bool {
-    guarded.status.is_failed() && guarded.policy_approval.is_some() && !guarded.awaited_approvals.is_empty()
+    guarded.status.is_failed() && !guarded.awaited_approvals.is_empty()
 }
 
 /// Completes a waiting approval: it succeeds if approved, and fails if rejected. Fails with [`DomainError::Superseded`] if

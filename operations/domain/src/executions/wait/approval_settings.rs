@@ -1,6 +1,6 @@
 //! Checks of an approval's parameters that need no installation. The runner, tests and validation share them.
 
-const MAX_TITLE_CHARS: usize = 300;
+pub(crate) const MAX_TITLE_CHARS: usize = 300;
 
 /// Reason why people can't read an approval, or can't decide it.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]

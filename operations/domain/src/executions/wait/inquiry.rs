@@ -43,6 +43,7 @@ pub struct Inquiry {
     /// The TTL as it was given, which may be zero or negative.
     given_ttl: Option<Number>,
     pub approval: Option<Approval>,
+    subject: Option<Id>,
 }
 
 impl Inquiry {
@@ -55,12 +56,13 @@ impl Inquiry {
             ttl: result.get("ttl").and_then(Value::as_u64).filter(|ttl| *ttl > 0),
             given_ttl: result.get("ttl").and_then(Value::as_number).cloned(),
             approval: None,
+            subject: None,
         }
     }
 
     pub fn into_api(self, id: Id) -> api::inquiries::Inquiry {
-        let Self { schema, route, roles, users, given_ttl, approval, .. } = self;
-        api::inquiries::Inquiry { id, route, ttl: given_ttl, users, roles, schema, approval }
+        let Self { schema, route, roles, users, given_ttl, approval, subject, .. } = self;
+        api::inquiries::Inquiry { id, route, ttl: given_ttl, users, roles, schema, approval, subject }
     }
 
     /// Returns the time from which the garbage collector may end an inquiry without a deadline: when more whole minutes
@@ -83,7 +85,12 @@ pub async fn read(services: &Services, execution: &Execution) -> Result<Inquiry>
         return Ok(inquiry);
     }
     let approval = approval::from_result(execution, &result);
-    Ok(Inquiry { schema: approval::response_schema(&approval), approval: Some(approval), ..inquiry })
+    Ok(Inquiry {
+        schema: approval::response_schema(&approval),
+        approval: Some(approval),
+        subject: execution.parent,
+        ..inquiry
+    })
 }
 
 pub fn is_inquiry(execution: &Execution) -> bool {

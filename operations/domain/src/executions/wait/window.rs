@@ -1,4 +1,4 @@
-//! The policy `action.window`: an execution starts only while the window of its action is open.
+//! The policy `action.window`: an execution starts only while all windows of its action are open.
 //!
 //! Admission and the scheduler apply it early, so that an execution says when it will start. The claim has the last word,
 //! because anything may have delayed the execution since. Like a [held](super::hold) task, an execution that waits for a
@@ -7,22 +7,27 @@
 use std::time::Duration;
 
 use bus::Queue;
-use model::execution::WindowWait;
 use model::execution::context::WindowOverride;
+use model::execution::{Blocker, WindowWait};
 use model::time::window::Window;
-use model::{Execution, Id, Resource as _, Status, Timestamp};
+use model::{Execution, Id, Policy, Resource as _, Status, Timestamp};
 use serde_json::json;
 use store::{Condition, Query, StoreExt};
 
+use super::inquiry;
+use super::waits::signals;
 use crate::access::rights;
 use crate::executions::record::update::{advance, set_result, update};
+use crate::executions::run::post_run::report_postponed_retry;
 use crate::executions::{NextStep, StoredExecution};
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Feature, Result, Services};
 
-pub const POLICY: &str = "action.window";
+pub const POLICY: &str = Policy::WINDOW;
 
 /// Recovery checks a waiting execution after this time, in case a change of its policy was missed. Each check is a write.
 const CHECK_INTERVAL: Duration = Duration::from_secs(600);
+/// Number of openings that are tried in the search for one that all windows share.
+const MAX_OPENINGS: usize = 100;
 
 struct WindowPolicy {
     reference: String,
@@ -36,40 +41,101 @@ enum Verdict {
     Cancel(WindowWait),
 }
 
-async fn policy_of(services: &Services, action: &str) -> Result<Option<WindowPolicy>> {
-    let policies = services.catalog.policies_of(action).await?;
-    let Some(policy) = policies.iter().find(|policy| policy.policy_type == POLICY) else { return Ok(None) };
-    let reference = policy.reference.clone();
-    let window = Window::parse(&policy.parameters)
-        .map_err(|error| DomainError::Invalid(format!("Policy {reference} is invalid: {error}")))?;
-    let cancels = policy.parameters.get("action").is_some_and(|action| action == "cancel");
-    Ok(Some(WindowPolicy { reference, window, cancels }))
+impl WindowPolicy {
+    fn parse(policy: &Policy) -> Result<Self> {
+        let reference = policy.reference.clone();
+        let window = Window::parse(&policy.parameters)
+            .map_err(|error| DomainError::Invalid(format!("Policy {reference} is invalid: {error}")))?;
+        let cancels = policy.parameters.get("action").is_some_and(|action| action == "cancel");
+        Ok(Self { reference, window, cancels })
+    }
+
+    /// Returns the wait for the next opening; `None` if the window is open at this time.
+    fn wait_from(&self, time: Timestamp) -> Option<WindowWait> {
+        let opens_at = self.window.closed_until(time)?;
+        Some(WindowWait { policy: self.reference.clone(), opens_at, local_time: self.window.local_time(opens_at) })
+    }
 }
 
-/// Returns `true` after an override, and for a wait, which starts nothing.
-fn is_exempt(execution: &Execution) -> bool {
-    execution.context.window_override().is_some() || execution.wait.is_some()
+/// Returns the windows that apply to an execution. A wait starts nothing, and has none.
+async fn windows_of(services: &Services, execution: &Execution) -> Result<Vec<WindowPolicy>> {
+    let mut windows = Vec::new();
+    for policy in services.catalog.policies_of(&execution.action).await?.iter() {
+        if policy.is_window() && execution.wait.is_none() && !(policy.has_pattern() && changes_nothing(execution)) {
+            windows.push(WindowPolicy::parse(policy)?);
+        }
+    }
+    if !windows.is_empty() && Box::pin(is_overridden(services, execution)).await? {
+        windows.clear();
+    }
+    Ok(windows)
 }
 
-fn verdict(policy: Option<&WindowPolicy>, execution: &Execution, now: Timestamp) -> Verdict {
-    let Some(policy) = policy.filter(|_| !is_exempt(execution)) else { return Verdict::Open };
-    let Some(opens_at) = policy.window.closed_until(execution.ready_at().max(now)) else { return Verdict::Open };
-    let wait =
-        WindowWait { policy: policy.reference.clone(), opens_at, local_time: policy.window.local_time(opens_at) };
-    if policy.cancels { Verdict::Cancel(wait) } else { Verdict::Delay(wait) }
+/// Returns `true` for questions, signals and the listing of choices.
+fn changes_nothing(execution: &Execution) -> bool {
+    let runner = execution.runner_type.as_str();
+    inquiry::RUNNERS.contains(&runner) || runner == signals::RUNNER || execution.context.server.choices_for.is_present()
 }
 
-const fn is_unclaimed(execution: &Execution) -> bool {
-    matches!(execution.status, Status::Requested | Status::Scheduled | Status::Delayed)
+/// Returns `true` if the execution has an override whose user still has the permission.
+async fn is_overridden(services: &Services, execution: &Execution) -> Result<bool> {
+    let Some(decision) = execution.context.window_override() else { return Ok(false) };
+    let Some(user) = decision.user.as_deref() else { return Ok(true) };
+    if rights::can_override_window(services, user, &execution.action).await? {
+        return Ok(true);
+    }
+    // The node that took the override may be ahead of this one.
+    services.rbac.refresh();
+    rights::can_override_window(services, user, &execution.action).await
+}
+
+/// Fails if a window would be its action's second while some node applies only one.
+pub async fn require_support(services: &Services, policy: &Policy) -> Result<()> {
+    if policy.is_window() && !services.supports(Feature::SHARED_WINDOWS) {
+        let stored =
+            services.store.find_all::<Policy>(&Query::eq("resource_ref", policy.resource_ref.as_str())).await?;
+        if stored.iter().any(|other| other.is_window() && other.id != policy.id && other.reference != policy.reference)
+        {
+            return services.require(Feature::SHARED_WINDOWS);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the wait until all windows that delay are open. If they share no opening, it lasts until the next of one.
+fn common_opening(windows: &[WindowPolicy], from: Timestamp) -> Option<WindowWait> {
+    let next = |time| {
+        let waits = windows.iter().filter(|policy| !policy.cancels).filter_map(|policy| policy.wait_from(time));
+        waits.max_by_key(|wait| wait.opens_at)
+    };
+    let mut wait = next(from)?;
+    for _ in 0..MAX_OPENINGS {
+        let Some(later) = next(wait.opens_at) else { return Some(wait) };
+        wait = later;
+    }
+    next(from)
+}
+
+fn verdict(windows: &[WindowPolicy], execution: &Execution, now: Timestamp) -> Verdict {
+    let ready = execution.ready_at().max(now);
+    let delay = common_opening(windows, ready);
+    let start = delay.as_ref().map_or(ready, |wait| wait.opens_at);
+    let refusal = windows.iter().filter(|policy| policy.cancels).find_map(|policy| policy.wait_from(start));
+    refusal.map(Verdict::Cancel).or(delay.map(Verdict::Delay)).unwrap_or(Verdict::Open)
 }
 
 /// Delays, cancels or releases an execution. Returns `false` if it stays as it is.
-fn apply(policy: Option<&WindowPolicy>, execution: &mut Execution, now: Timestamp) -> Result<bool> {
-    // The start of these is unknown. They are scheduled again when they may go on.
-    if !is_unclaimed(execution) || execution.is_held || !execution.awaited_approvals.is_empty() {
+fn apply(windows: &[WindowPolicy], execution: &mut Execution, now: Timestamp) -> Result<bool> {
+    let has_known_start = match execution.blocker(now) {
+        // These are scheduled again when they may go on.
+        Some(Blocker::Choices | Blocker::Approval | Blocker::Pause | Blocker::Wait(_)) => false,
+        Some(Blocker::Secret(_) | Blocker::Window(_) | Blocker::StartTime(_) | Blocker::Permits) => true,
+        None => execution.status.is_unclaimed(),
+    };
+    if !has_known_start {
         return Ok(false);
     }
-    match verdict(policy, execution, now) {
+    match verdict(windows, execution, now) {
         Verdict::Open => {
             let Some(wait) = execution.window_wait.as_mut().filter(|wait| wait.opens_at > now) else {
                 return Ok(false);
@@ -84,7 +150,7 @@ fn apply(policy: Option<&WindowPolicy>, execution: &mut Execution, now: Timestam
             if execution.secret_wait.take().is_some() {
                 (execution.result, execution.result_size) = (None, 0);
             }
-            execution.waits_for.extend(execution.permits.drain(..).map(|permit| permit.key));
+            execution.give_up_permits();
             execution.check_at = Some(wait.opens_at.min(now.saturating_add(CHECK_INTERVAL)));
             execution.window_wait = Some(Box::new(wait));
         }
@@ -100,15 +166,15 @@ fn apply(policy: Option<&WindowPolicy>, execution: &mut Execution, now: Timestam
 
 /// Applies the window to an execution that isn't stored yet.
 pub(crate) async fn admit(services: &Services, execution: &mut Execution) -> Result<()> {
-    let policy = policy_of(services, &execution.action).await?;
-    apply(policy.as_ref(), execution, services.now()).map(drop)
+    let windows = windows_of(services, execution).await?;
+    apply(&windows, execution, services.now()).map(drop)
 }
 
 /// Returns the step that the window requires of the scheduler, if any.
 pub(crate) async fn next_step(services: &Services, execution: &Execution) -> Result<Option<NextStep>> {
-    let (policy, now) = (policy_of(services, &execution.action).await?, services.now());
+    let (windows, now) = (windows_of(services, execution).await?, services.now());
     let stored = execution.awaited_window(now);
-    Ok(match verdict(policy.as_ref(), execution, now) {
+    Ok(match verdict(&windows, execution, now) {
         Verdict::Open if stored.is_none() => None,
         Verdict::Delay(wait) if stored == Some(&wait) && execution.check_at.is_some_and(|at| at > now) => {
             Some(NextStep::AwaitWindow(wait.opens_at))
@@ -119,18 +185,23 @@ pub(crate) async fn next_step(services: &Services, execution: &Execution) -> Res
 
 /// Applies the current window to a stored execution, which then has to be scheduled again. May be repeated.
 pub async fn review(services: &Services, execution: &Execution) -> Result<StoredExecution> {
-    let policy = policy_of(services, &execution.action).await?;
-    update(services, execution.id, |execution, now| apply(policy.as_ref(), execution, now)).await
+    let windows = windows_of(services, execution).await?;
+    let reviewed = update(services, execution.id, |stored, now| {
+        let has_same_override = stored.context.window_override() == execution.context.window_override();
+        Ok(has_same_override && apply(&windows, stored, now)?)
+    });
+    let reviewed = reviewed.await?;
+    if reviewed.awaited_window(services.now()).is_some() {
+        report_postponed_retry(services, &reviewed).await?;
+        Box::pin(crate::executions::admit::renewal::ask_early(services, &reviewed)).await?;
+    }
+    Ok(reviewed)
 }
 
 /// Fails with [`DomainError::Superseded`] if an execution may not start now. It is then delayed or canceled.
 pub(crate) async fn require_open(services: &Services, execution: &Execution) -> Result<()> {
-    // A workflow that is claimed again has started in time.
-    if execution.attempt > 0 || is_exempt(execution) {
-        return Ok(());
-    }
-    let policy = policy_of(services, &execution.action).await?;
-    if policy.is_none_or(|policy| policy.window.closed_until(services.now()).is_none()) {
+    let windows = windows_of(services, execution).await?;
+    if windows.iter().all(|policy| policy.window.closed_until(services.now()).is_none()) {
         return Ok(());
     }
     services.enqueue_execution(Queue::Schedule, Box::pin(review(services, execution)).await?).await;
@@ -175,15 +246,15 @@ pub async fn add_override(services: &Services, id: Id, decision: &WindowOverride
 async fn store_override(services: &Services, id: Id, decision: &WindowOverride) -> Result<StoredExecution> {
     let exempt = update(services, id, |execution, now| {
         let is_active_workflow = execution.action_is_workflow && !execution.status.is_completed();
-        if !is_unclaimed(execution) && !is_active_workflow {
+        if !execution.status.is_unclaimed() && !is_active_workflow {
             let text = format!("The execution isn't waiting for a window: its status is {}.", execution.status);
             return Err(DomainError::Invalid(text));
         }
         execution.context.set_window_override(decision.clone());
-        apply(None, execution, now).map(|_| true)
+        apply(&[], execution, now).map(|_| true)
     })
     .await?;
-    if is_unclaimed(&exempt) {
+    if exempt.status.is_unclaimed() {
         services.enqueue_execution(Queue::Schedule, exempt.clone()).await;
     }
     Ok(exempt)

@@ -3,6 +3,8 @@
 
 mod cache;
 pub mod durations;
+mod host_parameters;
+mod policies;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,9 +14,9 @@ use bus::{Bus, Event, SubscriptionItem, Topic};
 use model::resource::to_object;
 use model::schema::effective_parameters;
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, FormerSecrets, Id, Object, Pack, PackBehavior, PackDeployment, Policy,
-    Pool, PoolName, Resource, ResourceSnapshot, Rule, RuleBreaker, RuleMute, RunnerType, Trigger, TriggerType,
-    WebhookSettings, WorkflowLanguage, has_text,
+    Action, ActionAlias, Config, ConfigSchema, DroppedAction, FormerSecrets, Id, Object, Pack, PackBehavior,
+    PackDeployment, Policy, Pool, PoolName, Resource, ResourceSnapshot, Rule, RuleBreaker, RuleMute, RunnerType,
+    Trigger, TriggerType, WebhookSettings, WorkflowLanguage, has_text,
 };
 use serde_json::Value;
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
@@ -39,6 +41,8 @@ pub struct Plan {
     pub parameters: Object,
     /// `true` if a default value is a template that reads the pack's configuration.
     pub wants_config: bool,
+    /// Schemas of the parameters that may name hosts. Most actions have none.
+    pub host_parameters: Object,
 }
 
 impl Plan {
@@ -52,6 +56,7 @@ impl Plan {
             action_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*action)))),
             runner_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*runner)))),
             wants_config: parameters.values().any(mentions_config),
+            host_parameters: host_parameters::host_parameters(&runner.name, &parameters),
             parameters,
             action,
             runner,
@@ -87,6 +92,7 @@ struct Caches {
     actions: Cache<Arc<Action>>,
     runner_types: Cache<Arc<RunnerType>>,
     plans: Cache<Arc<Plan>>,
+    action_digests: Cache<Arc<ResourceSnapshot>>,
     rules: Cache<Arc<Vec<Arc<Rule>>>>,
     brakes: Cache<Arc<Brakes>>,
     triggers: Cache<Arc<Trigger>>,
@@ -94,6 +100,7 @@ struct Caches {
     webhooks: Cache<Arc<Vec<Arc<Trigger>>>>,
     webhook_settings: Cache<Arc<HashMap<String, Arc<WebhookSettings>>>>,
     trigger_types: Cache<Arc<TriggerType>>,
+    all_policies: Cache<Arc<Vec<Arc<Policy>>>>,
     policies: Cache<Arc<Vec<Arc<Policy>>>>,
     aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
     packs: Cache<Arc<Pack>>,
@@ -113,6 +120,7 @@ impl Caches {
         // Actions and their revision change in one commit, but its events arrive one by one.
         let is_registration = is(Action::COLLECTION) || is(PackDeployment::COLLECTION);
         self.actions.clear_if(is_registration);
+        self.action_digests.clear_if(is_registration);
         self.runner_types.clear_if(is(RunnerType::COLLECTION));
         self.plans.clear_if(is_registration || is(RunnerType::COLLECTION));
         self.rules.clear_if(is(Rule::COLLECTION));
@@ -122,7 +130,10 @@ impl Caches {
         self.webhooks.clear_if(is(Trigger::COLLECTION));
         self.webhook_settings.clear_if(is(WebhookSettings::COLLECTION));
         self.trigger_types.clear_if(is(TriggerType::COLLECTION));
-        self.policies.clear_if(is(Policy::COLLECTION));
+        // A new action must never be seen without its policies.
+        let affects_policies = is_registration || is(Policy::COLLECTION) || is(DroppedAction::COLLECTION);
+        self.all_policies.clear_if(affects_policies);
+        self.policies.clear_if(affects_policies);
         self.aliases.clear_if(is(ActionAlias::COLLECTION));
         self.packs.clear_if(is(Pack::COLLECTION));
         self.pack_pools.clear_if(is(Pack::COLLECTION));
@@ -153,6 +164,21 @@ impl Catalog {
 
     pub async fn action(&self, reference: &str) -> Result<Option<Arc<Action>>, StoreError> {
         self.caches.actions.get(reference, self.one("ref", reference)).await
+    }
+
+    /// Returns a snapshot of the [digests](Action::digest) of a pack's actions, by ref. It may not be stored yet.
+    pub async fn action_digests(&self, pack: &str) -> Result<Option<Arc<ResourceSnapshot>>, StoreError> {
+        let load = async {
+            let (query, mut after, mut digests) = (Query::eq("pack", pack), None, Object::new());
+            let before = budget::Budget::mark();
+            while let Some(page) = self.store.next_page::<Action>(query.clone(), &mut after).await? {
+                digests
+                    .extend(page.iter().map(|action| (action.reference.clone(), action.digest().to_string().into())));
+                before.refund();
+            }
+            Ok(Some(Arc::new(ResourceSnapshot::new(digests.into()))))
+        };
+        self.caches.action_digests.get(pack, load).await
     }
 
     pub async fn runner_type(&self, name: &str) -> Result<Option<Arc<RunnerType>>, StoreError> {
@@ -216,20 +242,6 @@ impl Catalog {
             Ok(Some(Arc::new(enabled.map(|settings| (settings.url.clone(), Arc::new(settings.doc))).collect())))
         };
         Ok(self.caches.webhook_settings.get("", load).await?.and_then(|all| all.get(url).cloned()))
-    }
-
-    /// Returns the enabled policies of an action, sorted by name.
-    pub async fn policies_of(&self, action_ref: &str) -> Result<Arc<Vec<Arc<Policy>>>, StoreError> {
-        let query = Query::eq("resource_ref", action_ref).order(Order::Asc("name"));
-        let found = self
-            .caches
-            .policies
-            .get(action_ref, async {
-                let all = self.store.find_all::<Policy>(&query).await?;
-                Ok(Some(Arc::new(all.into_iter().filter(|p| p.enabled).map(|p| Arc::new(p.doc)).collect())))
-            })
-            .await?;
-        Ok(found.unwrap_or_default())
     }
 
     /// Returns all aliases, sorted by pack and name.

@@ -6,12 +6,14 @@
 //!
 //! A cached list can accept a value. It rejects none: the action runs again first.
 
+mod accepted;
 mod listings;
 mod refusal;
 mod source;
 
 use std::time::Duration;
 
+use bus::Queue;
 use model::schema::{Choice, ChoiceSource};
 use model::{Action, Execution, Object, Status, Timestamp};
 use serde_json::Value;
@@ -19,8 +21,10 @@ use serde_json::Value;
 pub use self::listings::Listings;
 use self::listings::{Listing, Second};
 use self::source::Source;
+use crate::executions::admit::recheck;
+use crate::executions::record::ancestors::is_in_cleanup;
+use crate::executions::record::secrets;
 use crate::executions::record::update::{advance, update};
-use crate::executions::record::{secrets, unfinished};
 use crate::executions::show::mask::ExecutionMask;
 use crate::executions::{StoredExecution, set_error};
 use crate::services::catalog::Plan;
@@ -29,8 +33,11 @@ use crate::{DomainError, Feature, Result, Services};
 const MIN_REVIEW_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_REVIEW_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Fails if an action has attributes that some node of the cluster would reject or ignore.
-pub fn require_support(services: &Services, action: &Action) -> Result<()> {
+/// Fails if an action has attributes for forms that some node of the cluster would reject or ignore.
+pub(crate) fn require_support(services: &Services, action: &Action) -> Result<()> {
+    if action.parameters.values().any(|schema| schema["format"] == "host") {
+        services.require(Feature::HOST_FORMAT)?;
+    }
     let is_new = |schema: &Value| schema.get("choices").or_else(|| schema.get("format")).is_some();
     if action.title.is_some() || action.parameters.values().any(is_new) {
         services.require(Feature::FORMS)
@@ -63,7 +70,7 @@ pub async fn list(
 
 /// The means of a check for a value that is in no cached list of an action.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum OnMiss {
+pub(crate) enum OnMiss {
     /// Leaves it open, and starts nothing.
     Defer,
     /// Runs the action, and waits for a few seconds.
@@ -73,7 +80,7 @@ pub(super) enum OnMiss {
 }
 
 /// Checks an execution that isn't stored yet, or marks it for the scheduler's check.
-pub(super) async fn admit(services: &Services, plan: &Plan, execution: &mut Execution, on_miss: OnMiss) -> Result<()> {
+pub(crate) async fn admit(services: &Services, plan: &Plan, execution: &mut Execution, on_miss: OnMiss) -> Result<()> {
     if let Some(parent) = execution.context.parent.get() {
         execution.context.server.choices_for = parent.server.choices_for.clone();
     }
@@ -81,6 +88,39 @@ pub(super) async fn admit(services: &Services, plan: &Plan, execution: &mut Exec
         execution.awaits_choices = !Box::pin(check(services, plan, execution, on_miss)).await?;
     }
     Ok(())
+}
+
+/// Checks the choices of an execution that has waited. Fails with [`DomainError::Superseded`] if it has failed for that, or
+/// if an action has to list them again. The status `scheduled` records the latter, so it happens once for each wait.
+pub(super) async fn require_current(services: &Services, execution: &Execution) -> Result<()> {
+    let plan = match Plan::of_execution(services, execution).await {
+        // The attempt reports that.
+        Err(DomainError::Invalid(_)) => return Ok(()),
+        plan => plan?,
+    };
+    let has_choices = plan.action.parameters.values().any(|schema| ChoiceSource::of(schema).is_some());
+    if !has_choices || execution.status == Status::Scheduled || is_in_cleanup(services, execution).await? {
+        return Ok(());
+    }
+    match check(services, &plan, execution, OnMiss::Defer).await {
+        Ok(true) => return Ok(()),
+        Ok(false) => {
+            let waiting = update(services, execution.id, |execution, now| {
+                execution.awaits_choices = true;
+                advance(execution, Status::Scheduled, now).map(|()| true)
+            });
+            services.enqueue_execution(Queue::Schedule, waiting.await?).await;
+        }
+        Err(error @ DomainError::Store(_)) => return Err(error),
+        Err(refusal) => recheck::refuse(services, execution.id, &refusal).await?,
+    }
+    Err(DomainError::Superseded(format!("the choices of {} are outdated", execution.id)))
+}
+
+/// Returns the first second whose list is recent enough for an execution.
+fn listing_second(execution: &Execution) -> Second {
+    let end_of_wait = execution.log.iter().rfind(|entry| entry.status == Status::Scheduled);
+    Second::after(end_of_wait.map_or(execution.start_timestamp, |entry| entry.timestamp))
 }
 
 /// Returns the parameters that have choices and a value. A constant default is the author's own choice.
@@ -110,12 +150,13 @@ async fn check(services: &Services, plan: &Plan, execution: &Execution, mut on_m
                     (Some(list), _) => Some(list),
                     (None, OnMiss::Defer) => None,
                     (None, OnMiss::Wait) => listing.wait().await?,
-                    (None, OnMiss::Poll) => listing.poll(Second::after(execution.start_timestamp)).await?,
+                    (None, OnMiss::Poll) => listing.poll(listing_second(execution)).await?,
                 }
             }
         };
         match list {
             Some(list) if list.permits(value) => {}
+            _ if Box::pin(accepted::permits_cleanup(services, execution, from, value)).await? => {}
             Some(list) => {
                 let (action, runner) = (plan.action_snapshot.clone(), plan.runner_snapshot.clone());
                 let shown = ExecutionMask::new(services, execution, action, runner, true).parameters_by_name();
@@ -144,7 +185,7 @@ pub async fn review(services: &Services, execution: &Execution) -> Result<Review
     let refusal = match checked.await {
         Ok(true) => None,
         Ok(false) => {
-            let since = Second::after(execution.start_timestamp).start();
+            let since = listing_second(execution).start();
             let interval = services.now().saturating_duration_since(since) / 2;
             let next = services.now().saturating_add(interval.clamp(MIN_REVIEW_INTERVAL, MAX_REVIEW_INTERVAL));
             return Ok(Review::RepeatAt(next.max(since)));
@@ -153,12 +194,13 @@ pub async fn review(services: &Services, execution: &Execution) -> Result<Review
         Err(error) => Some(error.to_string()),
     };
     let decided = update(services, execution.id, |execution, now| {
-        if !execution.awaits_choices || !unfinished::NOT_STARTED.contains(&execution.status) {
+        if !execution.awaits_choices || !execution.status.is_unclaimed() {
             return Ok(false);
         }
         execution.awaits_choices = false;
         if let Some(reason) = &refusal {
-            set_error(execution, reason);
+            let prefix = if execution.status == Status::Scheduled { recheck::NOT_STARTED } else { "" };
+            set_error(execution, &format!("{prefix}{reason}"));
             advance(execution, Status::Failed, now)?;
         }
         Ok(true)

@@ -1,0 +1,46 @@
+//! The approvals that cover an execution, and the state of the packs for which they were given.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::resource::id::Id;
+
+/// Set for approvals, and for the work that follows them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Coverage {
+    /// Snapshot of the [`Baseline`] at the execution's admission.
+    pub baseline: Option<Id>,
+    /// The given approvals that cover the execution, the outermost first.
+    pub consents: Vec<Consent>,
+    /// Digests of the changes that were approved since.
+    pub accepted: BTreeSet<Id>,
+    /// For an approval that asks about changes: their digests.
+    pub renews: BTreeSet<Id>,
+}
+
+/// An approval that was given.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Consent {
+    pub approval: Id,
+    /// The execution that it covers, with everything that starts below it afterwards.
+    pub holder: Id,
+    /// Digest of the settings that say who decides.
+    pub deciders: Id,
+    /// Snapshot of the [`Baseline`] when people were asked.
+    pub baseline: Id,
+    pub is_by_policy: bool,
+}
+
+/// The states of packs at some moment, by name.
+pub type Baseline = BTreeMap<String, PackState>;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PackState {
+    pub revision: Option<Id>,
+    /// Snapshot of the settings that aren't secret. Absent if the pack isn't registered.
+    pub settings: Option<Id>,
+    /// Snapshot of the [digests](crate::Action::digest) of the actions, by ref.
+    pub actions: Id,
+}

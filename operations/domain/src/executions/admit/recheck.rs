@@ -1,0 +1,143 @@
+//! Whether stored work would still be admitted. Unless it is refused, only caches are read.
+//!
+//! | admission reads | the start requires |
+//! |---|---|
+//! | the action | it exists, is enabled, and is open to its caller. A dropped one still serves workflows and queued work |
+//! | the rights of the requester, authors and editor | they may run the action, and use its pool |
+//! | teams, their offers and uses | its team exists and may use the pool; the caller's team may run the action |
+//!
+//! A cleanup needs none of these rights, and outlasts the removal of its pack. Policies and choices can make an execution
+//! wait again, so they are checked in [`wait`](crate::executions::wait).
+
+use model::{Action, DroppedAction, Execution, Id, Principal, Status};
+use store::{Query, StoreExt};
+
+use super::Work;
+use crate::access::acting;
+use crate::access::rights::{UserRights, require_execute};
+use crate::executions::record::ancestors::is_in_cleanup;
+use crate::executions::record::update::{advance, set_error, update};
+use crate::executions::wait::approval;
+use crate::{Denial, DomainError, Rbac, Result, Services};
+
+/// Start of the error of an execution that is no longer admitted.
+pub(crate) const NOT_STARTED: &str = "Not started. ";
+
+/// Returns the users for [`Execution::admitted_for`]. Teams aren't among them: they are looked up by their packs.
+pub(super) async fn entitled_users(services: &Services, work: &Work<'_>) -> Result<Vec<String>> {
+    let Rbac::On(rights) = &services.rbac else { return Ok(Vec::new()) };
+    let (action, users): (&str, Vec<&str>) = match work {
+        Work::Call(call) => (&call.action, Vec::from_iter(call.requester.user().or(call.context.user.as_deref()))),
+        Work::Rerun(rerun) => {
+            (&rerun.original.action, Vec::from_iter(rerun.requester.user().or(rerun.context.user.as_deref())))
+        }
+        Work::Task(task) => {
+            let edit = task.parent.continuation.as_ref().filter(|_| task.parent.task_input.contains_key(task.name));
+            let editor = edit.and_then(|continuation| continuation.editor.as_deref());
+            let authors =
+                task.parent.authors.iter().filter(|author| !matches!(Principal::parse(author), Principal::Team(_)));
+            (task.action, authors.map(String::as_str).chain(editor).collect())
+        }
+        Work::Retry(retry) => return Ok(retry.original.admitted_for.clone()),
+        Work::Rule(_) => return Ok(Vec::new()),
+    };
+    let mut entitled = Vec::new();
+    for user in users {
+        // An administrator or a route may ask in the name of a user who lacks the right.
+        if rights.can_execute(user, action).await? {
+            entitled.push(user.to_owned());
+        }
+    }
+    Ok(entitled)
+}
+
+/// Fails with [`DomainError::Superseded`] if an execution wouldn't be admitted any more. It has then failed with the reason.
+pub(crate) async fn require_admissible(services: &Services, execution: &Execution) -> Result<()> {
+    if find_refusal(services, execution).await?.is_none() {
+        return Ok(());
+    }
+    // The node that admitted it may be ahead of this one.
+    services.catalog.forget::<Action>();
+    services.rbac.refresh();
+    let Some(refusal) = find_refusal(services, execution).await? else { return Ok(()) };
+    Box::pin(refuse(services, execution.id, &refusal)).await?;
+    Err(DomainError::Superseded(format!("{} is no longer admitted", execution.id)))
+}
+
+/// Fails an execution, unless it has started.
+pub(crate) async fn refuse(services: &Services, id: Id, reason: &DomainError) -> Result<()> {
+    let refused = update(services, id, |execution, now| {
+        if !execution.status.is_unclaimed() {
+            return Ok(false);
+        }
+        set_error(execution, &format!("{NOT_STARTED}{reason}"));
+        advance(execution, Status::Failed, now).map(|()| true)
+    });
+    refused.await.map(drop)
+}
+
+pub(crate) async fn find_refusal(services: &Services, execution: &Execution) -> Result<Option<DomainError>> {
+    // An approval in front of an execution ends with it.
+    if execution.runner_type == approval::RUNNER && execution.parent.is_some() && execution.workflow_execution.is_none()
+    {
+        return Ok(None);
+    }
+    if let Some(problem) = problem_of_action(services, execution).await? {
+        return Ok(Some(DomainError::Invalid(format!("Action \"{}\" {problem}.", execution.action))));
+    }
+    let Rbac::On(rights) = &services.rbac else { return Ok(None) };
+    match Box::pin(check_rights(services, &**rights, execution)).await {
+        Ok(()) => Ok(None),
+        Err(error @ DomainError::Store(_)) => Err(error),
+        Err(refusal) => Ok((!Box::pin(is_in_cleanup(services, execution)).await?).then_some(refusal)),
+    }
+}
+
+async fn problem_of_action(services: &Services, execution: &Execution) -> Result<Option<&'static str>> {
+    Ok(match services.catalog.action(&execution.action).await? {
+        Some(action) if !action.enabled => Some("was disabled"),
+        Some(action) => (!action.is_callable_from(execution.calling_pack())).then_some("has become internal"),
+        None => (!Box::pin(can_run_dropped(services, execution)).await?).then_some("was removed or renamed"),
+    })
+}
+
+async fn can_run_dropped(services: &Services, execution: &Execution) -> Result<bool> {
+    let dropped = services.store.find_first::<DroppedAction>(&Query::eq("ref", execution.action.as_str())).await?;
+    match dropped.filter(|dropped| dropped.cutoff().is_some() && dropped.action.enabled) {
+        Some(dropped) if dropped.removed_at.is_some() => is_in_cleanup(services, execution).await,
+        // A deployment must not lose the events that arrive during it.
+        Some(_) => Ok(execution.parent.is_some() || !execution.was_delayed()),
+        None => Ok(false),
+    }
+}
+
+async fn check_rights(services: &Services, rights: &dyn UserRights, execution: &Execution) -> Result<()> {
+    let execution = acting::current(services, execution).await?;
+    let teams = rights.teams().await?;
+    if let Some(team) = execution.context.server.acting_team.as_deref().filter(|name| teams.get(name).is_none()) {
+        return Err(DomainError::Invalid(format!("Team \"{team}\" was removed.")));
+    }
+    let mut users = execution.admitted_for.clone();
+    if let Some(pack) = execution.calling_pack().or_else(|| execution.cause.as_ref()?.rule_ref.split('.').next()) {
+        users.extend(acting::principal_of_pack(services, pack).await?);
+    }
+    for user in &users {
+        require_execute(services, user, &execution.action).await?;
+    }
+    if execution.pool.is_default() {
+        return Ok(());
+    }
+    if let Some(team) = execution.context.team_principal() {
+        // Unless the request names the pool, only the team's rights count.
+        if !execution.is_pool_requested {
+            users.clear();
+        }
+        users.push(team);
+    }
+    for user in users {
+        if !rights.can_use_pool(&user, &execution.pool).await? {
+            return Err(Denial::Pool { user, pool: execution.pool.clone() }.into());
+        }
+    }
+    Ok(())
+}
