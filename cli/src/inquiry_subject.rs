@@ -28,12 +28,17 @@ pub async fn explain(context: &Context, inquiry: &Value) {
         // The indentation keeps the asker's text from passing for the lines below.
         lines = vec![format!("Question: {}", lines.join("\n").replace('\n', "\n    "))];
     }
+    let mut subject_id = inquiry["subject"].clone();
     if let Some(asking) = execution(context, &inquiry["id"]).await {
         lines.extend(asking["context"]["user"].as_str().map(|user| format!("Requested by: {user}")));
         let parent = asking.get("parent").unwrap_or(&asking["context"]["parent"]["execution_id"]);
         if let Some(subject) = execution(context, parent).await {
             lines.extend(describe(context, &subject).await);
+            subject_id = parent.clone();
         }
+    }
+    if let Some(id) = subject_id.as_str() {
+        lines.extend(list_files(context, id).await);
     }
     for line in lines {
         print_line_to_stderr(&control::escape(&line));
@@ -44,7 +49,7 @@ async fn execution(context: &Context, id: &Value) -> Option<Value> {
     context.client.document(GetExecution { id: id.as_str()?.to_owned() }).await.ok()
 }
 
-/// Returns lines with an execution's ID, the labels of its chosen values, and its files.
+/// Returns lines with an execution's ID and the labels of its chosen values.
 async fn describe(context: &Context, execution: &Value) -> Vec<String> {
     let (id, action) = (value::text(execution, "id"), &execution["action"]);
     let mut lines = vec![format!("Execution of {}: st2 execution get {id}", value::text(action, "ref"))];
@@ -58,6 +63,11 @@ async fn describe(context: &Context, execution: &Value) -> Vec<String> {
             lines.push(format!("Parameter {name}: {}", choices::describe(&chosen)));
         }
     }
+    lines
+}
+
+async fn list_files(context: &Context, id: &str) -> Vec<String> {
+    let mut lines = Vec::new();
     let files = execution_files::read_list(context, id).await.unwrap_or_default();
     for file in files.iter().take(MAX_FILES).map(|entry| &entry.file) {
         lines.push(format!("File {} ({} bytes): st2 execution download {id} {}", file.name, file.size, file.id));

@@ -6,12 +6,14 @@ use auth::{Permission, Target};
 use axum::body::Body;
 use domain::DomainError;
 use domain::executions::record::files::{content, links};
+use domain::executions::show::file_names;
 use futures::{StreamExt, stream};
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH};
 use model::execution::file::{PIECE_BYTES, check_limits, takes_files};
 use model::{FileLink, FileRef, Id};
 use percent_encoding::{CONTROLS, utf8_percent_encode};
+use store::StoreExt;
 
 use super::executions::find;
 use crate::http::route::RouteAccess;
@@ -55,25 +57,47 @@ impl Handler for UploadFile {
     }
 }
 
+/// Returns an execution whose files the caller may read, as a viewer or as an approver.
+async fn find_owner(ctx: &RequestContext, id: &str) -> Result<model::Versioned<model::Execution>> {
+    let viewed = find(ctx, id, Permission::ExecutionView).await;
+    if viewed.as_ref().is_err_and(|error| error.status == StatusCode::FORBIDDEN)
+        && let Some(execution) = crate::lookup::by_id::<model::Execution>(ctx.services(), id).await?
+        && Box::pin(super::inquiries::is_asked_about(ctx, &execution)).await?
+    {
+        ctx.note_permitted(Permission::ExecutionView);
+        return Ok(execution);
+    }
+    viewed
+}
+
 impl Handler for ListExecutionFiles {
-    const SPEC: Spec = Spec::requires("List the files of an execution and its tasks.", Permission::ExecutionView);
+    const SPEC: Spec = Spec::new(
+        "List the files of an execution and its tasks.",
+        RouteAccess::CheckedByHandler(Permission::ExecutionView),
+    );
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ExecutionFile>>> {
         let after = Self::query(&ctx)?.after.map(|id| id.parse::<Id>()).transpose().map_err(DomainError::from)?;
-        let execution = find(&ctx, &self.id, Permission::ExecutionView).await?;
+        let execution = find_owner(&ctx, &self.id).await?;
         let show = |link: FileLink| ExecutionFile { file: link.file, kind: link.kind, execution: link.source };
-        Response::json(&links::page(ctx.services(), execution.id, after).await?.into_iter().map(show).collect())
+        let mut page = links::page(ctx.services(), execution.id, after).await?;
+        file_names::mask(ctx.services(), &execution, &mut page).await?;
+        Response::json(&page.into_iter().map(show).collect())
     }
 }
 
 impl Handler for GetExecutionFile {
-    const SPEC: Spec = Spec::requires("Download a file of an execution.", Permission::ExecutionView);
+    const SPEC: Spec =
+        Spec::new("Download a file of an execution.", RouteAccess::CheckedByHandler(Permission::ExecutionView));
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Raw>> {
-        let execution = find(&ctx, &self.id, Permission::ExecutionView).await?;
+        let execution = find_owner(&ctx, &self.id).await?;
         let missing = || ApiError::not_found(format!("The execution has no file with the ID \"{}\".", self.file));
         let id = self.file.parse().map_err(|_| missing())?;
-        let file = links::find(ctx.services(), execution.id, id).await?.ok_or_else(missing)?;
+        let link = ctx.services().store.read::<FileLink>(FileLink::derive_id(execution.id, id)).await?;
+        let mut link = link.ok_or_else(missing)?.doc;
+        file_names::mask(ctx.services(), &execution, std::slice::from_mut(&mut link)).await?;
+        let file = FileRef { name: link.file.name.replace('*', "_"), ..link.file };
         let services = ctx.gateway.options.services.clone();
         let pieces = stream::iter(file.pieces()).then(move |(piece, _)| {
             let services = services.clone();

@@ -112,6 +112,26 @@ pub(super) async fn answerable(ctx: &RequestContext, limit: usize) -> Result<Vec
     Ok(rows)
 }
 
+/// Returns `true` if the caller may decide an open approval that is this execution, or is about it.
+pub(super) async fn is_asked_about(ctx: &RequestContext, execution: &Execution) -> Result<bool> {
+    if !ctx.identity.can_use(Permission::InquiryRespond) {
+        return Ok(false);
+    }
+    let related = match inquiry::is_inquiry(execution) {
+        true => Condition::IdIn(vec![execution.id]),
+        false => Condition::Eq("parent", execution.id.into()),
+    };
+    let mut pages =
+        DocumentPages::read::<Execution>(ctx.services(), pending().and(related).limit(MAX_CANDIDATES)).await?;
+    while let Some(asking) = pages.next_row::<Execution>().await? {
+        let asked = inquiry::read(ctx.services(), &asking).await?;
+        if asked.approval.is_some() && with_origin(ctx, &asking, asked).await?.may_answer {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 impl Handler for GetInquiry {
     const SPEC: Spec = Spec::requires("Get an inquiry.", Permission::InquiryView);
 

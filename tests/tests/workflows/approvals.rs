@@ -268,3 +268,30 @@ async fn long_details_become_a_masked_file() -> Result<()> {
     bed.becomes(&root, "succeeded").await;
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn approver_downloads_files_until_the_decision() -> Result<()> {
+    let (bed, _) = super::rights::with_ana().await?;
+    let role = "name: author\npermission_grants: [{permission_types: [inquiry_respond]}]\n";
+    e2e::repo::write(&bed.node.data_dir, "rbac/roles/author.yaml", role)?;
+    bed.node.apply_rbac()?;
+    let ana = Api::login(&bed.node.base, "ana", bed.node.password()).await?;
+    for (user, api, status) in [("st2admin", &bed.api, 403), ("ana", &ana, 200)] {
+        let input = json!({"title": "Go?", "users": [user], "details": "x".repeat(10_001)});
+        let root = bed.api.run(&guarded(&bed, user, "orquesta", "core.approve", input).await?, json!({})).await?;
+        let [id] = pending(&bed).await;
+        let file = text(&bed.get(&id).await["result"]["files"]["details.txt"]["$file"]);
+        let paths = [format!("{id}/files/{file}"), format!("{root}/files/{file}"), format!("{root}/files")];
+        for path in &paths {
+            assert_eq!(ana.get_raw(&format!("/v1/executions/{path}")).await?.status, status, "{path}");
+        }
+        let shown = ana.st2(bed.dir.path()).args(["inquiry", "get", &id]).output()?;
+        assert_eq!(String::from_utf8(shown.stderr)?.contains("File details.txt"), status == 200);
+        assert_eq!(ana.get_raw(&format!("/v1/executions/{root}")).await?.status, 403);
+        api.post(&format!("/v1/inquiries/{id}/approve"), &json!({})).await?;
+        for path in &paths {
+            assert_eq!(ana.get_raw(&format!("/v1/executions/{path}")).await?.status, 403, "{path}");
+        }
+    }
+    Ok(())
+}

@@ -13,6 +13,7 @@ export function InquiryCard({ inquiry }: { inquiry: Inquiry }): ReactNode {
   const { approval, workflow, asked_at, asked_by, completed_at, expires_at } = inquiry;
   const execution = workflow?.id ?? inquiry.id;
   const [canView] = usePermissions([{ permission: "execution_view", uid: `execution:${execution}` }]) ?? [];
+  const withFiles = canView ? workflow?.id : inquiry.may_answer && inquiry.subject;
   const origin = [workflow?.action, workflow?.task].filter(Boolean).join(" › ");
   return (
     <article className="answer">
@@ -35,7 +36,7 @@ export function InquiryCard({ inquiry }: { inquiry: Inquiry }): ReactNode {
           </span>
         )}
       </p>
-      {canView && workflow && <Files id={workflow.id} status={`asking ${inquiry.id}`} />}
+      {withFiles && <Files id={withFiles} status={`asking ${inquiry.id}`} />}
       <InquiryBody inquiry={inquiry} />
     </article>
   );
