@@ -182,7 +182,11 @@ async fn re_run(context: &Context) -> Result<()> {
     if !tasks.is_empty() {
         // StackStorm has no such view, and the right to re-run doesn't include it.
         let view = context.client.call(api::workflows::GetWorkflowView { id: id.to_owned() }).await;
-        if let Some(warning) = view.ok().and_then(|view| view.rerun_warning) {
+        let is_named = |affected: &Vec<String>| {
+            tasks.iter().any(|task| affected.iter().any(|name| task.split('.').next() == Some(name.as_str())))
+        };
+        let view = view.ok().filter(|view| view.rerun_warning_tasks.as_ref().is_none_or(is_named));
+        if let Some(warning) = view.and_then(|view| view.rerun_warning) {
             crate::terminal::print_line_to_stderr(&format!("WARNING: {warning}"));
         }
         options.tasks = Some(tasks.to_vec());

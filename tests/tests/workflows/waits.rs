@@ -136,6 +136,7 @@ async fn rerun_warns_of_callbacks() -> Result<()> {
     waiting_task(&bed, &id, "gate").await;
     let view = bed.api.get(&format!("/v1/executions/{id}/workflow")).await?;
     assert!(text(&view["rerun_warning"]).contains("callback_url()"), "{view}");
+    assert_eq!(view["rerun_warning_tasks"], json!(["gate", "wait"]));
     Ok(())
 }
 
@@ -172,6 +173,7 @@ async fn callback_delivers_its_body_and_query_or_is_refused() -> Result<()> {
         (("Content-Type", "text/plain"), "a=1".into(), Ok(json!("a=1"))),
         (("Content-Type", "application/xml"), "<a b='c'/>".into(), Ok(json!("<a b='c'/>"))),
         (("Origin", "sender.example"), "\"done\"".into(), Ok(json!("done"))),
+        (("Content-Type", "text/plain"), "a\n".repeat(30_000).into(), Ok(json!("a\n".repeat(30_000)))),
         (GZIP, gzip("[1]")?, Ok(json!([1]))),
     ] {
         let wait = waiting_task(&bed, &id, "wait").await;

@@ -44,6 +44,8 @@ export interface Workflow {
   asOf: string | null;
   /** Set if cleanup or a failure branch has run. */
   rerunWarning?: string;
+  /** If set, the warning applies only to a re-run from these tasks. */
+  rerunWarningTasks?: string[];
 }
 
 export const NO_GRAPH: Graph = { starts: [], nodes: [], edges: [] };
@@ -82,6 +84,7 @@ function workflowOf(body: api.WorkflowView): Workflow {
     truncated: body.truncated,
     asOf: body.as_of ?? null,
     rerunWarning: body.rerun_warning ?? undefined,
+    rerunWarningTasks: body.rerun_warning_tasks ?? undefined,
   };
 }
 

@@ -31,7 +31,7 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
   // An action chain can only run again as a whole.
   const isPossible =
     root.isWorkflow && raw.action?.runner_type !== "action-chain" && isCompleted(root.status);
-  const warning = useRerunWarning(isPossible ? path.flatMap(row => row.parent ?? []) : []);
+  const warning = useRerunWarning(isPossible ? path.flatMap(row => row.parent ?? []) : [], task);
   if (!last || task === "" || !isPossible || !permissions?.canRun || !permissions.canSteer) return null;
   return (
     <>

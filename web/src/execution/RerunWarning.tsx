@@ -3,11 +3,15 @@ import type { ReactNode } from "react";
 import { useSession } from "../session.ts";
 import { workflowQuery } from "./queries.ts";
 
-/** Returns the server's warning about a re-run that continues these workflows. */
-export function useRerunWarning(workflows: string[]): string | undefined {
+/** Returns the server's warning about a re-run that continues these workflows from a task, such as `a.b`. */
+export function useRerunWarning(workflows: string[], task = ""): string | undefined {
   const { isOlder } = useSession();
   const read = useQueries({ queries: [...new Set(workflows)].map(id => workflowQuery(id, isOlder)) });
-  return read.map(({ data }) => data?.rerunWarning).find(Boolean);
+  const isNamed = (name: string): boolean => task.split(".").includes(name);
+  return read
+    .filter(({ data }) => data?.rerunWarningTasks?.some(isNamed) ?? true)
+    .map(({ data }) => data?.rerunWarning)
+    .find(Boolean);
 }
 
 export function RerunWarning({ text }: { text: string | undefined }): ReactNode {

@@ -30,7 +30,7 @@ export function RerunPage(): ReactNode {
   const source = useQuery(executionQuery(from ?? id));
   const ref = source.data && rowOfExecution(source.data).action;
   const action = useQuery({ ...actionQuery(ref ?? ""), enabled: ref !== undefined });
-  const warning = useRerunWarning(task ? [id, source.data?.parent ?? id] : []);
+  const warning = useRerunWarning(task ? [id, source.data?.parent ?? id] : [], task);
   const error = blockingError(root) ?? blockingError(source) ?? blockingError(action);
   if (error) return <Failure error={error} retry={() => void action.refetch()} />;
   if (!root.data || !source.data || !action.data) return <Skeleton />;

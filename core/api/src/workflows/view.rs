@@ -37,6 +37,8 @@ pub struct WorkflowView {
     pub continued_by: Option<Id>,
     /// Set if cleanup tasks or a failure branch have run, and may have undone work that a re-run from a task relies on.
     pub rerun_warning: Option<String>,
+    /// If present, the warning applies only to a re-run from one of these tasks.
+    pub rerun_warning_tasks: Option<Vec<String>>,
     /// With `view=row`, the value of `changed_since` for the next request.
     pub as_of: Option<Timestamp>,
 }

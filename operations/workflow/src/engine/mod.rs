@@ -16,6 +16,7 @@
 mod acknowledgements;
 mod alarm;
 mod cache;
+mod catch_up;
 pub(crate) mod chain_rows;
 mod effect;
 mod error;
@@ -27,6 +28,7 @@ pub mod message;
 pub(crate) mod mistral_rows;
 mod orquesta_instance;
 mod orquesta_rows;
+mod stale_callbacks;
 mod storage;
 mod unreadable_state;
 pub mod view;
@@ -48,9 +50,10 @@ pub use effect::{
     ChainLink, ChildExecutionRequest, ControlOperation, ControlRequest, Effect, Effects, StatusReport, Timer,
 };
 pub use error::EngineError;
-pub use host::{DatastoreValues, HostError, LaunchOutcome, WorkflowHost};
+pub use host::{DatastoreValues, HostError, LaunchOutcome, NestedWorkflow, WorkflowHost};
 pub use imported::{ImportedTask, ImportedWorkflow};
 pub use instance::{MISTRAL, WorkflowInstance};
+pub use mistral_rows::mistral_rerun_refusal;
 pub use orquesta_instance::{ActiveExecution, Begin, OrquestaInstance};
 pub use orquesta_rows::load_conductor;
 pub use storage::is_timer;

@@ -13,7 +13,7 @@ use workflow_state::{Reader, Task, TaskQuery, WorkflowChanges, WorkflowRow};
 
 use super::orquesta_rows::load_definition;
 use super::storage::{Loader, WriteRows as _};
-use super::{CHAIN, MISTRAL, Result};
+use super::{CHAIN, MISTRAL, Result, stale_callbacks};
 use crate::chain::{self, Entry};
 use crate::mistral::{self, Call, Plan, Workbook};
 use crate::orquesta::{COMMANDS, CleanupSection, Definition, Graph, Join, Node, NodeId, Status};
@@ -24,7 +24,7 @@ const CALLBACK_WARNING: &str = "The callback URLs of this run don't work in a re
 /// Returns the view of a workflow. Fails if the state is unavailable or can't be read.
 pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<WorkflowView> {
     let loader = Loader::new(state, head.id);
-    let mut has_callbacks = false;
+    let mut definitions = BTreeMap::new();
     let (engine, graph, tasks, truncated) = if head.engine == CHAIN {
         let begin: Option<chain::Begin> = loader.document("chain").await?;
         let entries: Vec<Entry> = loader.list("entry").await?;
@@ -33,22 +33,24 @@ pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Wor
         (WorkflowEngine::ActionChain, graph, tasks, false)
     } else if head.engine == MISTRAL {
         let begin: mistral::Begin = loader.required_document("mistral").await?;
-        has_callbacks = uses_callbacks(&begin.document.to_string());
+        definitions = stale_callbacks::task_definitions(&begin.document.to_string());
         let (mut tasks, truncated) = tasks(&loader).await?;
         // Tasks of the workflows that it runs aren't part of its graph.
         tasks.retain(|task| task.route == Some(0));
         (WorkflowEngine::Mistral, mistral_graph(&begin), tasks, truncated)
     } else {
         let document = load_definition(&loader).await?;
-        has_callbacks = uses_callbacks(document.as_json());
+        definitions = stale_callbacks::task_definitions(document.as_json());
         let definition = Definition::read(&document);
         let (tasks, truncated) = tasks(&loader).await?;
         (WorkflowEngine::Orquesta, Some(graph(&definition)), tasks, truncated)
     };
-    let warnings = [
-        graph.as_ref().and_then(|graph| cleanup_warning(graph, &tasks)),
-        has_callbacks.then(|| CALLBACK_WARNING.to_owned()),
-    ];
+    let cleanup = graph.as_ref().and_then(|graph| cleanup_warning(graph, &tasks));
+    let affected = graph.as_ref().map(|graph| stale_callbacks::affected_tasks(graph, &definitions));
+    let affected = affected.filter(|names| tasks.iter().any(|task| names.contains(&task.task)));
+    let callbacks = affected.as_ref().map(|_| CALLBACK_WARNING.to_owned());
+    let rerun_warning_tasks = affected.filter(|_| cleanup.is_none());
+    let warnings = [cleanup, callbacks];
     Ok(WorkflowView {
         id: head.id,
         engine,
@@ -58,16 +60,13 @@ pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Wor
         updated: head.updated,
         finished: head.finished,
         rerun_warning: warnings.into_iter().flatten().reduce(|first, second| format!("{first} {second}")),
+        rerun_warning_tasks,
         graph,
         tasks,
         truncated,
         continued_by: None,
         as_of: None,
     })
-}
-
-fn uses_callbacks(definition: &str) -> bool {
-    definition.contains("callback_url(")
 }
 
 /// Names the tasks with which a cleanup or a failure branch has begun.
