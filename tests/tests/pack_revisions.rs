@@ -277,14 +277,17 @@ async fn rerun_that_would_reach_a_dropped_action_is_refused() -> Result<()> {
     bed.pack("install ./shop").await?;
     let id = bed.api.run("shop.f", json!({})).await?;
     assert_eq!(bed.api.finished(&id, DEADLINE).await["status"], "failed");
-    // The last revision only fixes the script.
-    for (number, field, expected) in [(2, "result", "Re-run the whole workflow"), (1, "status", "succeeded")] {
-        bed.numbered(number)?;
-        bed.pack("install ./shop").await?;
-        let rerun = bed.api.post(&format!("/v1/executions/{id}/re_run"), &json!({"tasks": ["a"]})).await?;
-        let done = bed.api.finished(rerun["id"].as_str().unwrap(), DEADLINE).await;
-        assert!(done[field].to_string().contains(expected), "{done}");
-    }
+    let (path, body) = (format!("/v1/executions/{id}/re_run"), json!({"tasks": ["a"]}));
+    bed.numbered(2)?;
+    bed.pack("install ./shop").await?;
+    let refused = bed.api.call(Method::POST, &path, Some(&body)).await?;
+    assert_eq!(refused.status, 400);
+    assert!(refused.text.contains("Re-run the whole workflow"), "{refused:?}");
+    // This revision only fixes the script.
+    bed.numbered(1)?;
+    bed.pack("install ./shop").await?;
+    let rerun = bed.api.post(&path, &body).await?;
+    assert_eq!(bed.api.finished(rerun["id"].as_str().unwrap(), DEADLINE).await["status"], "succeeded");
     Ok(())
 }
 

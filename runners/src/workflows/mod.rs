@@ -9,11 +9,13 @@ mod inspect;
 mod interim_result;
 mod launch;
 mod nesting;
+mod notices;
 mod obstacle;
 mod parents;
 mod past_values;
 mod reconcile;
 mod rerun;
+mod rerun_checks;
 mod task_context;
 #[cfg(test)]
 mod tests;
@@ -23,11 +25,10 @@ use std::sync::Arc;
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use budget::Budget;
-use domain::executions::admit::untrusted::has_untrusted_result;
 use domain::executions::run::workflows::PastValues;
 use domain::{DomainError, Services};
 use futures::future::BoxFuture;
-use model::{Execution, Id, Status, Timestamp, Versioned};
+use model::{Execution, Id, Versioned};
 use serde_json::Value;
 use store::{StoreError, StoreExt};
 use tokio::sync::watch;
@@ -89,15 +90,6 @@ impl Workflows {
         Ok(head.filter(|head| head.execution == execution))
     }
 
-    /// Returns the messages that tell a workflow of the status of its child execution, in order.
-    async fn notices(&self, execution: &Execution) -> Result<Vec<Message>, DomainError> {
-        let now = self.services.now();
-        let is_untrusted = execution.status.is_completed() && has_untrusted_result(&self.services, execution).await?;
-        let untrusted = is_untrusted.then(|| message::untrusted_result(execution.id, execution.attempt, now));
-        let obstacle = obstacle::find(&self.services, execution).await?;
-        Ok(untrusted.into_iter().chain([status_message(execution, obstacle, now)]).collect())
-    }
-
     async fn deliver(&self, workflow: Id, message: Message) -> Result<(), DomainError> {
         self.engine.deliver(workflow, &message).await.map_err(domain_error)
     }
@@ -108,18 +100,6 @@ fn workflow_of(execution: &Execution) -> Id {
     execution.context.server.workflow_execution.get().copied().unwrap_or_else(|| execution.workflow_id())
 }
 
-/// Returns the message that tells a workflow of the status of its child execution.
-fn status_message(execution: &Execution, obstacle: Option<message::Obstacle>, at: Timestamp) -> Message {
-    let result = match &execution.result {
-        Some(model::ResultValue::Inline(result)) => Some(result),
-        // The engine reads large results from the store itself.
-        Some(model::ResultValue::Blob { .. }) => None,
-        None => Some(&Value::Null),
-    };
-    let has_waited = execution.log.iter().any(|entry| matches!(entry.status, Status::Pending | Status::Paused));
-    message::status_after(has_waited, obstacle, execution.id, execution.attempt, execution.status.into(), result, at)
-}
-
 #[async_trait]
 impl domain::executions::run::workflows::WorkflowService for Workflows {
     async fn on_child_completed(&self, execution: &Versioned<Execution>) -> Result<(), DomainError> {
@@ -128,7 +108,7 @@ impl domain::executions::run::workflows::WorkflowService for Workflows {
             let held = message::held(execution.id, &format!("claim@{}", execution.rev), self.services.now());
             return self.deliver(workflow, held).await;
         }
-        for message in self.notices(execution).await? {
+        for message in notices::of_task(&self.services, execution).await? {
             self.deliver(workflow, message).await?;
         }
         Ok(())
@@ -224,13 +204,17 @@ impl domain::executions::run::workflows::WorkflowService for Workflows {
         Ok(false)
     }
 
-    async fn reconcile(&self, execution: Id) -> Result<(), DomainError> {
-        for _ in 0..MAX_RECONCILED_STEPS {
+    async fn reconcile(&self, execution: Id) -> Result<bool, DomainError> {
+        for step in 0..MAX_RECONCILED_STEPS {
             if !Budget::unit(self.reconcile_step(execution)).await? {
-                break;
+                return Ok(step > 0);
             }
         }
-        Ok(())
+        Ok(true)
+    }
+
+    async fn check_rerun(&self, rerun: &Execution) -> Result<(), DomainError> {
+        self.rerun_refusal(rerun).await.map_or(Ok(()), |reason| Err(DomainError::Invalid(reason)))
     }
 
     async fn delete_state(&self, execution: &Execution) -> Result<bool, DomainError> {

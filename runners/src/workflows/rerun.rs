@@ -2,22 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use content::revisions::activation;
 use domain::executions::admit::{generations, reapproval, workflow_behind};
-use domain::services::catalog::Plan;
 use domain::{DomainError, executions};
 use model::execution::context::Field;
-use model::{DroppedAction, Execution, Id, Object, Versioned, WorkflowLanguage};
+use model::{Execution, Id, Object, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 use store::{Condition, Order, Query, StoreExt};
 use workflow::engine::MISTRAL;
 use workflow::engine::message::{self, NestedRerun, TaskRerun};
-use workflow::orquesta::Program;
-use workflow_state::TaskQuery;
+use workflow_state::{TaskQuery, WorkflowRow};
 
 use super::Workflows;
 use super::handoff::{HandoffError, context_of};
-use super::inspect::examine;
 use crate::runner::Attempt;
 
 /// Number of task instances read at a time.
@@ -25,7 +21,7 @@ const PAGE_SIZE: u32 = 1_000;
 /// Maximum number of child executions of one workflow that are read.
 const CHILDREN: u64 = 20_000;
 
-const GONE: &str = "The workflow to re-run no longer exists.";
+pub(super) const GONE: &str = "The workflow to re-run never began, or no longer exists.";
 
 /// The value of `re-run` in the context of an execution, and the input for the tasks.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,23 +45,23 @@ impl Rerun {
 
 /// Tasks to run again in the workflow of a task.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct NestedTasks {
-    tasks: Vec<String>,
+pub(super) struct NestedTasks {
+    pub tasks: Vec<String>,
     reset: Vec<String>,
     input: Object,
 }
 
 /// Tasks to run again, by the workflow that they belong to.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct RerunPlan {
+pub(super) struct RerunPlan {
     here: Vec<String>,
     /// By the task that ran their workflow.
-    below: BTreeMap<String, NestedTasks>,
+    pub(super) below: BTreeMap<String, NestedTasks>,
 }
 
 impl RerunPlan {
     /// Splits nested names: `deploy.check` is the task `check` of the workflow that the task `deploy` ran.
-    fn from_execution(rerun: &Rerun) -> Self {
+    pub(super) fn from_execution(rerun: &Rerun) -> Self {
         let mut asked = Self::default();
         for name in &rerun.tasks {
             match name.split_once('.') {
@@ -92,13 +88,10 @@ impl Workflows {
     /// Hands the workflow of the original execution over to the execution of `run`.
     pub(super) async fn rerun(&self, run: &Attempt<'_>, rerun: Rerun) -> Result<(), HandoffError> {
         let execution = run.execution;
-        let workflow = workflow_behind(&self.services, rerun.original).await?;
-        let workflow = workflow.ok_or_else(|| HandoffError::refused("The execution to re-run no longer exists."))?;
-        let head = self.state.head(workflow).await?.ok_or_else(|| HandoffError::refused(GONE))?;
-        if head.finished.is_none() && head.execution != execution.id {
-            return Err(HandoffError::refused(
-                "WorkflowIsActiveAndNotRerunableError: Unable to rerun workflow because it is not in a completed state.",
-            ));
+        let head = self.head_behind(rerun.original).await?;
+        let workflow = head.id;
+        if head.execution != execution.id {
+            Box::pin(self.require_possible(&head, &rerun)).await?;
         }
         // Admission has checked only the outermost workflow of the re-run.
         if head.execution != execution.id && execution.parent.is_some() {
@@ -116,16 +109,7 @@ impl Workflows {
         // The workflow continues with the definition that it began with. A re-run that was refused has no authors.
         let first = generations(&self.services, rerun.original).await?.pop();
         let first = first.ok_or_else(|| HandoffError::refused(GONE))?.doc;
-        if head.execution != execution.id
-            && head.engine != MISTRAL
-            && let Some(action) = Box::pin(self.dropped_call(&first, &rerun)).await?
-        {
-            return Err(HandoffError::refused(&format!(
-                "The workflow began with an earlier revision of its pack, and would call \"{action}\", which has been \
-                 removed. Re-run the whole workflow, or roll the pack back."
-            )));
-        }
-        let authors = first.authors;
+        let authors = domain::access::acting::current(&self.services, &first).await?.authors.clone();
         executions::update(&self.services, execution.id, |execution, _| {
             if !authors.is_empty() {
                 execution.authors.clone_from(&authors);
@@ -145,51 +129,29 @@ impl Workflows {
             return self.continue_workflow(run, workflow, tasks, Vec::new()).await;
         }
         let asked = RerunPlan::from_execution(&rerun);
-        let mut tasks = Vec::new();
+        let mut below = Vec::new();
+        for (task, wanted) in &asked.below {
+            below.extend(self.below(rerun.original, task, wanted).await?);
+        }
+        self.continue_workflow(run, workflow, self.instances(workflow, &rerun).await?, below).await
+    }
+
+    /// Returns the workflow that an execution represents, or represented before it was re-run.
+    pub(super) async fn head_behind(&self, execution: Id) -> Result<WorkflowRow, HandoffError> {
+        let workflow = workflow_behind(&self.services, execution).await?;
+        let workflow = workflow.ok_or_else(|| HandoffError::refused("The execution to re-run no longer exists."))?;
+        self.state.head(workflow).await?.ok_or_else(|| HandoffError::refused(GONE))
+    }
+
+    /// Returns the task instances of an Orquesta workflow that run again, in whole or in part.
+    pub(super) async fn instances(&self, workflow: Id, rerun: &Rerun) -> Result<Vec<TaskRerun>, HandoffError> {
+        let (asked, mut tasks) = (RerunPlan::from_execution(rerun), Vec::new());
         for task in asked.here.iter().chain(asked.below.keys()) {
             let reset_items = rerun.reset.contains(task);
             let routes = self.routes(workflow, task).await?;
             tasks.extend(routes.into_iter().map(|route| TaskRerun { task: task.clone(), route, reset_items }));
         }
-        let mut below = Vec::new();
-        for (task, wanted) in &asked.below {
-            match self.below(rerun.original, task, wanted).await? {
-                found if found.is_empty() => {
-                    let text = format!("The task \"{task}\" ran no workflow that could be run again in part.");
-                    return Err(HandoffError::refused(&text));
-                }
-                found => below.extend(found),
-            }
-        }
-        self.continue_workflow(run, workflow, tasks, below).await
-    }
-
-    /// Returns an action that the re-run can reach, and that was dropped since the `first` run's revision. It can't run
-    /// from its former files, because the policies that guarded it may be gone too.
-    async fn dropped_call(&self, first: &Execution, rerun: &Rerun) -> Result<Option<String>, DomainError> {
-        let services = &self.services;
-        let pack = first.action.split('.').next().unwrap_or_default();
-        let registered = services.catalog.revision(pack).await?;
-        let began = first.pinned.as_ref().and_then(|pinned| pinned.packs.get(pack).copied());
-        let Some(began) = began.filter(|began| Some(*began) != registered) else { return Ok(None) };
-        let Some(directory) = activation::unpacked(services, pack, began).await? else { return Ok(None) };
-        let file = directory.join("actions").join(&Plan::of_execution(services, first).await?.action.entry_point);
-        let Ok(text) = tokio::fs::read_to_string(file).await else { return Ok(None) };
-        let Ok((document, _)) = examine(services, text).await? else { return Ok(None) };
-        let (program, mut seen) = (Program::from_document(&document), BTreeSet::new());
-        let mut ahead =
-            Vec::from_iter(rerun.tasks.iter().filter_map(|task| program.graph.node_of(task.split('.').next()?)));
-        while let Some(id) = ahead.pop() {
-            let node = program.graph.get(id);
-            ahead.extend(node.edges.iter().map(|edge| edge.target).filter(|target| seen.insert(*target)));
-            if let Some(action) = program.definition.tasks.get(&*node.name).and_then(|task| task.action.as_deref())
-                && services.catalog.action(action).await?.is_none()
-                && services.store.find_first::<DroppedAction>(&Query::eq("ref", action)).await?.is_some()
-            {
-                return Ok(Some(action.to_owned()));
-            }
-        }
-        Ok(None)
+        Ok(tasks)
     }
 
     /// Sends a workflow the request to continue from some of its tasks.
@@ -208,7 +170,12 @@ impl Workflows {
     }
 
     /// Returns the nested workflows of a task that run again: the last one of each route and item.
-    async fn below(&self, original: Id, task: &str, wanted: &NestedTasks) -> Result<Vec<NestedRerun>, DomainError> {
+    pub(super) async fn below(
+        &self,
+        original: Id,
+        task: &str,
+        wanted: &NestedTasks,
+    ) -> Result<Vec<NestedRerun>, DomainError> {
         let mut found: BTreeMap<(u32, Option<u32>), NestedRerun> = BTreeMap::new();
         for parent in generations(&self.services, original).await? {
             for child in self.workflows_of_task(parent.id, task).await? {

@@ -33,6 +33,8 @@ async fn mistral_workflow_runs_and_continues_from_its_failed_task() -> Result<()
     assert_eq!(failed["status"], "failed", "{failed:#}");
     assert_eq!(failed["result"]["extra"]["state"], "ERROR", "{failed:#}");
     std::fs::write(&file, "0")?;
+    let typo = json!({"tasks": ["chekc"]});
+    super::reapprovals::assert_refused(&bed.api, &text(&failed["id"]), &typo, 400, "Unable to identify").await?;
     let body = json!({"tasks": ["check"]});
     let rerun = bed.api.post(&format!("/v1/executions/{}/re_run", text(&failed["id"])), &body).await?;
     let ended = bed.api.finished(&text(&rerun["id"]), TEST_TIMEOUT).await;

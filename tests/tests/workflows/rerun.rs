@@ -3,6 +3,8 @@
 use anyhow::{Context, Result};
 use serde_json::json;
 
+use super::approvals::pending;
+use super::reapprovals::{assert_refused, decide, rerun};
 use crate::workflows::bed::{Bed, TEST_TIMEOUT, is_workflow, path, text};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -35,10 +37,7 @@ async fn failed_tasks_run_again_in_the_same_workflow() -> Result<()> {
         assert_eq!(bed.children(&text(&ended["id"])).await?.len(), expected, "{action} {body}");
         let picture = bed.api.get(&format!("/v1/executions/{id}/workflow")).await?;
         assert_eq!((&picture["status"], &picture["continued_by"]), (&json!("failed"), &still["id"]), "{picture:#}");
-        let refused = bed.api.post(&format!("/v1/executions/{id}/re_run"), &json!({"tasks": ["nope"]})).await?;
-        let refused = bed.api.finished(&text(&refused["id"]), TEST_TIMEOUT).await;
-        let message = text(&refused["result"]["errors"][0]["message"]);
-        assert!(message.contains("Unable to rerun task|route(s) because it doesn't exist"), "{refused:#}");
+        assert_refused(&bed.api, &id, &json!({"tasks": ["nope"]}), 400, "because it doesn't exist").await?;
     }
     Ok(())
 }
@@ -97,10 +96,9 @@ async fn failed_tasks_of_workflows_below_run_again() -> Result<()> {
         let sub = own.iter().find(|child| is_workflow(child)).context("the workflow below")?;
         assert_eq!(sub["context"]["re-run"]["tasks"], json!(["check"]));
         assert_eq!(all.iter().filter(|child| child["parent"] == sub["id"]).count(), expected);
-        let path = format!("/v1/executions/{}/re_run", text(&failed["id"]));
-        let refused = bed.api.post(&path, &json!({"tasks": ["before.nothing"]})).await?;
-        let refused = bed.api.finished(&text(&refused["id"]), TEST_TIMEOUT).await;
-        assert!(text(&refused["result"]["errors"][0]["message"]).contains("ran no workflow"), "{refused:#}");
+        for (task, reason) in [("before.nothing", "ran no workflow"), ("sub.nope", "because it doesn't exist")] {
+            assert_refused(&bed.api, &text(&failed["id"]), &json!({"tasks": [task]}), 400, reason).await?;
+        }
     }
     // With another command, the task succeeds although the file still says that it fails.
     std::fs::write(&file, "1")?;
@@ -111,5 +109,30 @@ async fn failed_tasks_of_workflows_below_run_again() -> Result<()> {
     let ended = bed.api.finished(&text(&rerun["id"]), TEST_TIMEOUT).await;
     assert_eq!(ended["status"], "succeeded", "{ended:#}");
     assert!(!ended["context"].to_string().contains("echo changed"), "{ended:#}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn invalid_rerun_leaves_no_execution() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let definition = "version: 1.0
+tasks:
+  ok: {action: core.approve title=\"Go?\", next: [do: pick]}
+  pick: {next: [{publish: [run: <% ctx(st2).action_execution_id %>], do: use}]}
+  use: {action: core.echo message=<% ctx(run) %>}";
+    bed.workflow("job", "orquesta", json!({"note": {"type": "string"}}), definition).await?;
+    let (first, from) = (bed.api.run("default.job", json!({})).await?, |task: &str| json!({"tasks": [task]}));
+    pending::<1>(&bed).await;
+    assert_refused(&bed.api, &first, &from("ok"), 400, "not in a completed state").await?;
+    decide(&bed, "approve").await?;
+    bed.becomes(&first, "succeeded").await;
+    assert_refused(&bed.api, &first, &from("ues"), 400, "doesn't exist").await?;
+    assert_refused(&bed.api, &first, &json!({"parameters": {"note": "{{ nope }}"}}), 400, "nope").await?;
+
+    let second = rerun(&bed.api, &first, &from("pick")).await?;
+    bed.becomes(&second, "succeeded").await;
+    assert_refused(&bed.api, &first, &from("use"), 400, &format!("Re-run execution {second}")).await?;
+    bed.becomes(&rerun(&bed.api, &second, &from("use")).await?, "succeeded").await;
+    assert_eq!(bed.api.get("/v1/executions?action=default.job").await?.as_array().map(Vec::len), Some(3));
     Ok(())
 }

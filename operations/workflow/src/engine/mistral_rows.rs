@@ -13,7 +13,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde::{Deserialize, Serialize};
-use workflow_state::{Task, WorkflowChanges, WorkflowRow};
+use workflow_state::{Reader, Task, WorkflowChanges, WorkflowRow};
 
 use super::storage::{Loader, WriteRows as _, list_key, to_json};
 use super::{Result, WorkflowInstance as _};
@@ -108,6 +108,11 @@ pub async fn load(loader: &Loader<'_>, head: &WorkflowRow) -> Result<Instance> {
     instance.restore();
     instance.take_unstored();
     Ok(instance)
+}
+
+/// Returns the reason why a stored Mistral workflow can't continue from these tasks; `None` if it can.
+pub async fn mistral_rerun_refusal(state: &dyn Reader, head: &WorkflowRow, tasks: &[String]) -> Result<Option<String>> {
+    Ok(load(&Loader::new(state, head.id), head).await?.rerun_refusal(tasks))
 }
 
 #[cfg(test)]

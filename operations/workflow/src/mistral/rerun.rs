@@ -35,6 +35,12 @@ impl Instance {
         }
     }
 
+    /// Returns the reason why the workflow can't continue from these tasks; `None` if it can.
+    pub(crate) fn rerun_refusal(&self, tasks: &[String]) -> Option<String> {
+        let again = |task: &String| TaskRerun { task: task.clone(), route: 0, reset_items: false };
+        self.find_tasks(Some(&Vec::from_iter(tasks.iter().map(again)))).err()
+    }
+
     /// Returns the failed tasks of a request, by default all of the main workflow, and whether all their items run
     /// again.
     fn find_tasks(&self, requests: Option<&[TaskRerun]>) -> Result<Vec<(u32, bool)>> {
