@@ -78,7 +78,10 @@ export function ActionPage(): ReactNode {
         <p>{action.data.description}</p>
       </header>
       {!action.data.enabled && <Notice title="This action is disabled" />}
-      {action.data.enabled && permissions.canRun && (
+      {action.data.internal && (
+        <Notice title={`This action is internal: only the workflows of ${action.data.pack} can run it`} />
+      )}
+      {action.data.enabled && !action.data.internal && permissions.canRun && (
         <Run
           key={from}
           action={action.data}

@@ -11,6 +11,7 @@ const SUMMARY = [
   "title",
   "description",
   "enabled",
+  "internal",
   "runner_type",
 ] satisfies (keyof api.Action)[];
 
@@ -24,8 +25,8 @@ export async function listActions(signal?: AbortSignal): Promise<ActionSummary[]
     return await list(SUMMARY);
   } catch (error) {
     if (!(error instanceof ApiError && error.status === 400)) throw error;
-    // Nodes that are one release older know no titles.
-    return list(SUMMARY.filter(name => name !== "title"));
+    // Nodes that are one release older know no internal actions.
+    return list(SUMMARY.filter(name => name !== "internal"));
   }
 }
 

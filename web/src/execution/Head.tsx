@@ -13,6 +13,7 @@ import { Icon } from "../ui/Icon.tsx";
 import { useKeys } from "../ui/keys.ts";
 import { CopyMenu } from "./CopyMenu.tsx";
 import { EndedBy } from "./EndedBy.tsx";
+import { HostLinks } from "./HostLinks.tsx";
 import { executionQuery } from "./queries.ts";
 import { RerunDialog } from "./RerunDialog.tsx";
 
@@ -41,7 +42,7 @@ export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
           </Link>
         </h1>
         <StatusText status={row.status} />
-        <Actions row={row} awaitsResponse={awaitsResponse} />
+        <Actions raw={raw} row={row} awaitsResponse={awaitsResponse} />
         {row.isWorkflow && canEdit && (
           <Link
             className="button"
@@ -66,6 +67,12 @@ export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
         {raw.pool && (
           <span>
             Pool <b>{raw.pool}</b>
+          </span>
+        )}
+        {raw.hosts && <HostLinks hosts={raw.hosts} />}
+        {raw.hosts && raw.approved_by && (
+          <span>
+            Approved by <b>{raw.approved_by.join(", ")}</b>
           </span>
         )}
         <EndedBy raw={raw} />
@@ -121,7 +128,7 @@ function Starter({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   );
 }
 
-function Actions({ row, awaitsResponse }: Omit<Props, "raw">): ReactNode {
+function Actions({ raw, row, awaitsResponse }: Props): ReactNode {
   const canceling = useMutation({ mutationFn: () => cancelExecution(row.id) });
   const isAsking = row.isWorkflow && row.status === "paused" && awaitsResponse;
   const wait = useQuery({
@@ -142,7 +149,7 @@ function Actions({ row, awaitsResponse }: Omit<Props, "raw">): ReactNode {
     canStop = false,
     canSteer = false,
   } = useActionPermissions(row.action, row.parent ? row.id : undefined) ?? {};
-  const canRerun = canRun && isCompleted(row.status);
+  const canRerun = canRun && isCompleted(row.status) && !raw.action?.internal;
   const canCancel = canStop && isCancelable(row.status);
   // One key alone starts and stops nothing: it may be meant for another window.
   const cancel = useRef<HTMLButtonElement>(null);

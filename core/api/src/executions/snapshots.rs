@@ -21,6 +21,7 @@ pub struct ActionSnapshot {
     pub title: Option<String>,
     pub description: Option<String>,
     pub enabled: Option<bool>,
+    pub internal: Option<bool>,
     pub runner_type: Option<String>,
     /// Pool that runs the action: a name or a template.
     pub pool: Option<String>,

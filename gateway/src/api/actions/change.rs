@@ -10,6 +10,7 @@ use auth::{Permission, Target};
 use content::checks;
 use domain::DomainError;
 use domain::executions::admit::authorship::SavedContent;
+use domain::executions::wait::affected::Removal;
 use domain::secrets::former_secrets;
 use domain::triggers::{self, NewTriggerInstance};
 use model::{Action, Versioned};
@@ -18,7 +19,7 @@ use serde_json::{Value, json};
 use store::Batch;
 
 use super::ownership::Ownership;
-use crate::api::definition_warnings::with_warnings;
+use crate::api::definition_warnings::{findings, with_findings, with_warnings};
 use crate::api::packs::changes::{self, FileChange};
 use crate::api::packs::files;
 use crate::api::{pools, refuse_duplicate, refuse_system_pack};
@@ -39,7 +40,7 @@ async fn parse(
     checks::file_parameters::require_everywhere(ctx.services(), &action)?;
     checks::runner_names::require_everywhere(ctx.services(), &action.runner_type)?;
     domain::executions::pools::require_support(ctx.services(), action.pool.is_some())?;
-    domain::executions::wait::choices::require_support(ctx.services(), &action)?;
+    domain::executions::admit::require_support(ctx.services(), &action)?;
     refuse_system_pack(&action.pack)?;
     if action.name.is_empty() || action.name.contains('/') {
         return Err(ApiError::bad_request(format!("Invalid action name \"{}\".", action.name)));
@@ -158,8 +159,9 @@ impl Handler for UpdateAction {
         ctx.publish_change::<Action>(action.id);
         announce_files(&ctx, &action, &files).await?;
         tracing::info!(action = action.reference, user = ctx.identity.user, "action changed");
-        let response = Response::versioned(&action.doc, &action)?;
-        Ok(with_warnings(response, &ctx, FileKind::Action, &action.pack).await)
+        let mut warnings = if action.reference == old.reference { Vec::new() } else { end_waiting(&ctx, &old).await? };
+        warnings.extend(findings(&ctx, FileKind::Action, &action.pack).await);
+        Ok(with_findings(Response::versioned(&action.doc, &action)?, warnings))
     }
 }
 
@@ -181,6 +183,14 @@ impl Handler for DeleteAction {
         changes::commit(&ctx, &action.pack, &files, batch).await?;
         ctx.publish_change::<Action>(action.id);
         tracing::info!(action = action.reference, user = ctx.identity.user, "action deleted");
-        Ok(Response::no_content())
+        Ok(with_findings(Response::no_content(), end_waiting(&ctx, &action).await?))
     }
+}
+
+/// Fails the waiting executions of an action that is gone, and returns a warning that names its unfinished ones.
+async fn end_waiting(ctx: &RequestContext, action: &Action) -> Result<Vec<String>> {
+    let removal = Removal::DeletedAction(&action.reference);
+    let warning = removal.warning(ctx.services()).await?;
+    removal.end_waiting(ctx.services()).await?;
+    Ok(Vec::from_iter(warning))
 }

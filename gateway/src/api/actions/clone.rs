@@ -114,6 +114,9 @@ async fn copies(ctx: &RequestContext, source: &Action, clone: &Action) -> Result
         "tags": clone.tags,
         "notify": clone.notify,
     });
+    if clone.internal {
+        metadata["internal"] = true.into();
+    }
     if let Some(title) = &clone.title {
         metadata["title"] = title.as_str().into();
     }

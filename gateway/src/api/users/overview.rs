@@ -35,8 +35,8 @@ async fn runnable(ctx: &RequestContext) -> Result<Vec<RunnableAction>> {
     }
     let mut find = Find::eq("enabled", true).order(Order::Asc("ref")).limit(MAX_ACTIONS as u64 + 1);
     find.conds.extend(scope::actions_with(ctx, Permission::ActionExecute));
-    let summarize = |Action { reference, pack, name, title, description, .. }| {
-        Some(RunnableAction { reference, pack, name, title, description })
+    let summarize = |Action { reference, pack, name, title, description, internal, .. }| {
+        (!internal).then_some(RunnableAction { reference, pack, name, title, description })
     };
     Ok(summaries(ctx.services(), find, summarize).await?)
 }

@@ -6,6 +6,7 @@ pack:
   dependencies: Packs to install with this one, by name or URL, optionally followed by =VERSION.
   pool: Pool of nodes for the pack's actions and sensors that name none. A name or a template.
 action:
+  internal: If true, only the workflows of this pack can run the action.
   pool: Pool of nodes that runs the action. A name, or a template that reads the parameters.
   name: Second part of the action's reference, PACK.NAME.
   title: Name that forms and lists show to people.

@@ -37,6 +37,7 @@ pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
         findings,
     );
     let Some(action) = known.resolve_action(&alias.action_ref, &file.place.at("action_ref"), findings) else { return };
+    super::calls::check_caller(action, None, &file.place.at("action_ref"), findings);
     let signature = Signature { action: &alias.action_ref, parameters: known.parameters(action) };
     if signature.parameters.is_empty() {
         return;

@@ -22,18 +22,21 @@ pub struct Call {
     pub input_place: Place,
     /// Variables that only this call has, such as the item of a list, with the expressions that they come from.
     pub locals: Vec<(String, Value)>,
+    /// Set for a task of `on_failure` or `finally`.
+    pub is_cleanup: bool,
 }
 
 impl Call {
     /// Creates the call in a mapping at `place`, which has the action and its input under these keys.
     pub fn new(action: &str, input: Value, place: &Place, [action_key, input_key]: [&str; 2]) -> Self {
         let (action_place, input_place) = (place.at(action_key), place.at(input_key));
-        Self { action: action.to_owned(), action_place, input, input_place, locals: Vec::new() }
+        Self { action: action.to_owned(), action_place, input, input_place, locals: Vec::new(), is_cleanup: false }
     }
 
     /// Reports an unknown action, and unknown, missing and invalid parameters. `is_inspected` is set for Orquesta and
     /// Mistral, where the action may be an expression, and an action without parameters accepts none instead of all.
-    pub fn check(&self, is_inspected: bool, known: &Known, findings: &mut Findings) {
+    /// `calling_pack` is set for the tasks of workflows.
+    pub fn check(&self, calling_pack: Option<&str>, is_inspected: bool, known: &Known, findings: &mut Findings) {
         secret_references::check_input(&self.input, &self.input_place, findings);
         if is_inspected && expr::workflow::is_expression(&self.action) {
             return;
@@ -43,6 +46,7 @@ impl Call {
             let message = format!("The action \"{}\" is disabled, so it can't run.", self.action);
             findings.warning(Code::DisabledAction, self.action_place.clone(), message);
         }
+        check_caller(action, calling_pack, &self.action_place, findings);
         super::http_bodies::check_call(self, action, findings);
         let signature = Signature { action: &self.action, parameters: known.parameters(action) };
         let none = Object::new();
@@ -66,6 +70,13 @@ impl Call {
             let message = format!("The action \"{}\" requires the parameter \"{name}\".", self.action);
             findings.error(Code::MissingParameter, self.action_place.clone(), message);
         }
+    }
+}
+
+/// Reports an internal action, unless a workflow of its pack calls it.
+pub fn check_caller(action: &Action, calling_pack: Option<&str>, place: &Place, findings: &mut Findings) {
+    if let Err(error) = domain::executions::admit::check_caller(action, calling_pack) {
+        findings.error(Code::InternalAction, place.clone(), error.to_string());
     }
 }
 

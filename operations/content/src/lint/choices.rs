@@ -29,7 +29,7 @@ pub fn sources(pack: &PackSource) -> Vec<(ChoiceSource<'_>, Place)> {
 pub fn check_actions(pack: &PackSource, known: &Known, findings: &mut Findings) {
     for (source, place) in sources(pack) {
         if let ChoiceSource::Action(action) = source {
-            Call::new(action, Value::Null, &place, ["action", "action"]).check(false, known, findings);
+            Call::new(action, Value::Null, &place, ["action", "action"]).check(None, false, known, findings);
         }
     }
 }

@@ -52,7 +52,7 @@ pub fn check(rule: &Metadata, known: &Known, findings: &mut Findings) {
         }
     }
     let Some(call) = call(rule) else { return };
-    call.check(false, known, findings);
+    call.check(None, false, known, findings);
     let parameters = known.action(&call.action).map(|action| known.parameters(action));
     let variables = parameters.as_ref().map(|parameters| {
         let flow = content.as_object().and_then(|rule| domain::rules::flow_control::settings::parse(rule).ok());

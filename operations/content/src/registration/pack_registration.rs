@@ -340,12 +340,16 @@ impl<'a> PackRegistration<'a> {
                 PackResource::Action(action) => {
                     checks::file_parameters::require_everywhere(services, &action)?;
                     checks::runner_names::require_everywhere(services, &action.runner_type)?;
-                    domain::executions::wait::choices::require_support(services, &action)?;
+                    domain::executions::admit::require_support(services, &action)?;
                     self.store(file, query.clone(), *action, dry).await?;
                 }
                 PackResource::Alias(alias) => self.store(file, query.clone(), *alias, dry).await?,
                 PackResource::Policy(policy) => {
                     domain::executions::admit::require_enforceable(services, &policy)?;
+                    // A dry run still sees the window that this one replaces.
+                    if !dry {
+                        domain::executions::wait::window::require_support(services, &policy).await?;
+                    }
                     self.store(file, query.clone(), *policy, dry).await?;
                 }
                 PackResource::Webhook(settings) => {

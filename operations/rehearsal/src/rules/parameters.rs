@@ -1,7 +1,7 @@
 //! The parameters and pools of the executions that a rule requests.
 
 use api::test_files::RuleTest;
-use domain::executions::admit::{check_enabled, check_parameters};
+use domain::executions::admit::{check_caller, check_enabled, check_parameters};
 use domain::secrets::external_secrets::has_reference;
 use domain::services::catalog::durations::convert_durations;
 use expr::params::{GivenParameters, has_template, render_request};
@@ -34,7 +34,7 @@ impl Renderer<'_> {
         let schemas = plan.map_or([&none, &none], |plan| [&plan.action.parameters, &plan.runner.runner_parameters]);
         let mut parameters = action.parameters.clone();
         if let Some(plan) = plan {
-            check_enabled(plan).map_err(|error| error.to_string())?;
+            check_caller(&plan.action, None).and_then(|()| check_enabled(plan)).map_err(|error| error.to_string())?;
             convert_durations(&mut parameters, &plan.action, &plan.runner);
         }
         let untrusted_variables = &["trigger", "item", "rule_key", "events", "action_context"];

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use domain::executions::admit::{check_enabled, check_parameters};
+use domain::executions::admit::{check_caller, check_enabled, check_parameters};
 use domain::executions::wait::approval_settings::{Deciders, check_title};
 use domain::services::catalog::Plan;
 use domain::services::catalog::durations::convert_durations;
@@ -23,7 +23,8 @@ pub(super) fn admit(pack: &TestedPack, plan: Option<&Plan>, input: &Value) -> Re
     let none = Object::new();
     let given =
         input.as_object().or(input.is_null().then_some(&none)).ok_or("The input of the task is not a mapping.")?;
-    plan.map_or(Ok(()), check_enabled).map_err(|error| error.to_string())?;
+    let check = |plan: &Plan| check_caller(&plan.action, Some(&pack.dir.name)).and_then(|()| check_enabled(plan));
+    plan.map_or(Ok(()), check).map_err(|error| error.to_string())?;
     let Some(plan) = plan.filter(|plan| !plan.parameters.is_empty()) else { return Ok(Object::new()) };
     check_names(plan, given)?;
     let (mut relaxed, mut known) = (plan.clone(), given.clone());

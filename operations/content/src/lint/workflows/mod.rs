@@ -124,7 +124,7 @@ pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known:
             }
             config_keys::check(&workflow.config_reads, &source.files.dir.name, known, findings);
             for call in &workflow.calls {
-                call.check(workflow.notation == Notation::Context, known, findings);
+                call.check(Some(&source.files.dir.name), workflow.notation == Notation::Context, known, findings);
                 if workflow.notation == Notation::Plain {
                     templates::check_config(&call.input, &call.input_place, &source.files.dir.name, known, findings);
                 }
