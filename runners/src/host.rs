@@ -12,8 +12,8 @@ use crate::http_request::Connector;
 use crate::process::spawn::{Environment, own_environment};
 use crate::process::{AttemptCgroup, CgroupParent, GroupLimits};
 use crate::python_script::PythonHost;
-use crate::remote::host_keys::HostKeys;
 use crate::remote::options::SshOptions;
+use crate::remote::ssh::SshClient;
 use crate::shell::sudo::RunAs;
 
 /// Settings of a node's runners.
@@ -179,7 +179,7 @@ pub struct Host {
     pub environment: Environment,
     pub python: PythonHost,
     pub http: Connector,
-    pub host_keys: HostKeys,
+    pub ssh: SshClient,
     pub(crate) groups: Arc<CgroupParent>,
 }
 
@@ -197,7 +197,7 @@ impl Host {
             environment: own_environment(),
             python: PythonHost::new(options.python.clone(), options.api.common_variables(settings)),
             http: Connector::default(),
-            host_keys: HostKeys::new(options.ssh.host_keys, options.ssh.known_hosts_file()),
+            ssh: SshClient::new(options.ssh.clone()),
             tokens,
             options,
         }

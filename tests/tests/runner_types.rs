@@ -16,7 +16,11 @@ async fn parameters_of_all_runners_are_as_recorded() -> Result<()> {
         let theirs = serde_json::to_value(Document::from_reader(&mut rest)?)?;
         let name = theirs["name"].as_str().unwrap();
         let ours = api.get(&format!("/v1/runnertypes/{name}")).await?;
-        let expected = theirs.get("runner_parameters").map_or_else(|| json!({}), without_descriptions);
+        let mut expected = theirs.get("runner_parameters").map_or_else(|| json!({}), without_descriptions);
+        if name.starts_with("remote-shell-") {
+            // Squall's only addition is optional, and has no default.
+            expected["reuse_connection"] = json!({"type": "boolean"});
+        }
         assert_eq!(without_descriptions(&ours["runner_parameters"]), expected, "{name}");
         compared += 1;
     }

@@ -1,11 +1,15 @@
 //! Parser for the parameter `hosts`.
 
+use std::collections::{HashMap, HashSet};
+
 /// Port where neither the item, nor the parameter `port`, nor the ssh configuration names one.
 pub const SSH_PORT: u16 = 22;
 
 /// Item of `hosts`.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Target {
+    /// User, if the item names one.
+    pub user: Option<String>,
     /// Name or address; an IPv6 address without brackets.
     pub host: String,
     /// Port, if the item names one.
@@ -24,9 +28,11 @@ pub fn parse_hosts(list: &str) -> Result<Vec<Target>, InvalidHost> {
     list.split(',').map(str::trim).filter(|item| !item.is_empty()).map(parse_host).collect()
 }
 
-/// Parses `host`, `host:port`, an IPv6 address with or without brackets, or `[v6]:port`.
+/// Parses `host`, `host:port`, an IPv6 address with or without brackets, or `[v6]:port`; each may follow `user@`.
 pub fn parse_host(item: &str) -> Result<Target, InvalidHost> {
     let invalid = || InvalidHost { item: item.to_owned() };
+    let (user, item) = item.rsplit_once('@').map_or((None, item), |(user, rest)| (Some(user), rest));
+    let target = |host, port| target(user, host, port);
     if let Some(rest) = item.strip_prefix('[') {
         let (host, rest) = rest.split_once(']').ok_or_else(invalid)?;
         let port = match rest {
@@ -43,21 +49,32 @@ pub fn parse_host(item: &str) -> Result<Target, InvalidHost> {
     .ok_or_else(invalid)
 }
 
-fn target(host: &str, port: Option<u16>) -> Option<Target> {
+fn target(user: Option<&str>, host: &str, port: Option<u16>) -> Option<Target> {
     let is_plain = !host.is_empty() && !host.starts_with('-') && !host.contains(char::is_whitespace);
-    (is_plain && port != Some(0)).then(|| Target { host: host.to_owned(), port })
+    (is_plain && port != Some(0) && user != Some("")).then(|| Target {
+        user: user.map(str::to_owned),
+        host: host.to_owned(),
+        port,
+    })
 }
 
-/// Returns the keys of the result: the host's name, followed by the port if the name occurs with several ports. In
-/// StackStorm such hosts overwrite each other's results.
+/// Returns the keys of the result: the host's name, with the port if the name occurs with several ports, and with the
+/// user if even that is ambiguous. In StackStorm such hosts overwrite each other's results.
 pub fn result_keys(targets: &[Target], ports: &[u16]) -> Vec<String> {
-    let hosts = || targets.iter().map(|target| &target.host).zip(ports);
-    let has_several = |host: &str, port: &u16| hosts().any(|(other, other_port)| other == host && other_port != port);
-    let key = |(host, port): (&String, &u16)| match has_several(host, port) {
-        true => format!("{host}:{port}"),
-        false => host.clone(),
+    let mut logins: HashMap<&str, HashSet<(u16, Option<&str>)>> = HashMap::new();
+    for (target, port) in targets.iter().zip(ports) {
+        logins.entry(&target.host).or_default().insert((*port, target.user.as_deref()));
+    }
+    let key = |(Target { user, host, .. }, port): (&Target, &u16)| {
+        let all = &logins[host.as_str()];
+        let on_port = all.iter().filter(|(other, _)| other == port).count();
+        let key = if on_port < all.len() { format!("{host}:{port}") } else { host.clone() };
+        match user {
+            Some(user) if on_port > 1 => format!("{user}@{key}"),
+            _ => key,
+        }
     };
-    hosts().map(key).collect()
+    targets.iter().zip(ports).map(key).collect()
 }
 
 #[cfg(test)]

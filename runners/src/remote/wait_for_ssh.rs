@@ -1,5 +1,5 @@
 //! `linux.wait_for_ssh`: waits until a login to a host succeeds. The node does this without Python, with its own SSH
-//! client and the host resolution in [`plan`].
+//! client.
 
 use std::time::Duration;
 
@@ -8,8 +8,7 @@ use model::{Object, OutputType, Status};
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
-use super::connect::{ConnectError, Connection};
-use super::plan;
+use super::ssh::Reuse;
 use crate::python_script::outcome::native_result;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::outcome::timeout_text;
@@ -39,17 +38,18 @@ impl Runner for WaitForSsh {
         let login_parameters = login(parameters);
         super::check_key_file(run, &login_parameters, "keyfile").await?;
         super::check_node_credentials(run, &login_parameters)?;
-        let hosts = plan::hosts(&login_parameters, &options.ssh, &run.execution.id.to_string()).await?;
+        let team = run.execution.context.server.acting_team.as_deref();
+        let hosts = run.host.ssh.destinations(&login_parameters, team, &run.execution.id.to_string()).await?;
         let host = hosts.into_iter().next().ok_or_else(|| AttemptError::new("No host to wait for."))?;
         let route = host.route?;
         let mut said = String::new();
         let login = async {
             for count in 1..=retries {
-                let opening = Connection::open(&route.login, &route.bastions, &run.host.host_keys);
+                let opening = run.host.ssh.connect(&route, Reuse::Renew);
                 let reason = match timeout(login_timeout, opening).await {
                     Ok(Ok(_)) => return Ok(()),
                     // Further attempts can't succeed.
-                    Ok(Err(ConnectError::HostKey(error))) => return Err(error.to_string()),
+                    Ok(Err(error)) if error.is_host_key() => return Err(error.to_string()),
                     Ok(Err(error)) => error.to_string(),
                     Err(_) => format!("no login within {} s", login_timeout.as_secs()),
                 };

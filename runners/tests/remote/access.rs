@@ -13,10 +13,10 @@ use test_support::sshd::{PASSWORD, Sshd, USER, keygen, output};
 use crate::remote::{bed, here};
 
 /// SSH agent, stopped on drop.
-struct Agent(Child);
+pub struct Agent(Child);
 
 impl Agent {
-    fn start(socket: &Path, key: &Path) -> Self {
+    pub fn start(socket: &Path, key: &Path) -> Self {
         let process = Command::new("ssh-agent").args(["-D", "-a"]).arg(socket).stdout(Stdio::null()).spawn().unwrap();
         let agent = Self(process);
         let deadline = Instant::now() + Duration::from_secs(10);

@@ -26,6 +26,11 @@ impl Sshd {
         Self::listening("127.0.0.1")
     }
 
+    /// Starts an sshd with OpenSSH's default limit on concurrent logins.
+    pub fn jump_host() -> Option<Self> {
+        Self::with("127.0.0.1", "MaxStartups 10:30:100", None)
+    }
+
     pub fn listening(address: &str) -> Option<Self> {
         Self::with(address, "", None)
     }
@@ -59,8 +64,8 @@ impl Sshd {
         // Uses another home directory, so that this machine's `.bashrc` doesn't affect tests and measurements.
         let config = format!(
             "Port {port}\nListenAddress {address}\nHostKey {}\nAuthorizedKeysFile {}\nPidFile none\nStrictModes no\n\
-             UsePAM no\nPermitRootLogin yes\nAllowUsers {user}@127.0.0.0/8\nMaxStartups 1000\nUseDNS no\n\
-             SetEnv HOME={}\n{more}\nPasswordAuthentication no\n",
+             UsePAM no\nPermitRootLogin yes\nAllowUsers {user}@127.0.0.0/8\nUseDNS no\n\
+             SetEnv HOME={}\n{more}\nPasswordAuthentication no\nMaxStartups 1000\nLogLevel VERBOSE\n",
             at("host").display(),
             at("authorized").display(),
             directory.path().display()
@@ -102,6 +107,34 @@ impl Sshd {
         let mut all = std::fs::read_to_string(self.at("authorized")).unwrap();
         all.push_str(&std::fs::read_to_string(public).unwrap());
         std::fs::write(self.at("authorized"), all).unwrap();
+    }
+
+    /// Returns a block of an ssh configuration that leads to this sshd.
+    pub fn host_block(&self, name: &str) -> String {
+        let (port, user, key) = (self.port, &self.user, self.key());
+        format!("Host {name}\n HostName 127.0.0.1\n Port {port}\n User {user}\n IdentityFile {}\n", key.display())
+    }
+
+    /// Returns the number of successful logins so far.
+    pub fn logins(&self) -> usize {
+        self.log().lines().filter(|line| line.starts_with("Accepted ") && line.contains(" ssh2")).count()
+    }
+
+    /// Returns the number of commands so far.
+    pub fn commands(&self) -> usize {
+        self.log().matches("Starting session: ").count()
+    }
+
+    /// Signals the processes of all open connections, with their commands. For clients, `KILL` is like a reboot.
+    pub fn signal_connections(&self, signal: &str) {
+        let (mut all, mut parents) = (Vec::new(), vec![self.process.id().to_string()]);
+        while !parents.is_empty() {
+            let children = Command::new("pgrep").args(["-P", &parents.join(",")]).output().unwrap().stdout;
+            parents = String::from_utf8(children).unwrap().lines().map(str::to_owned).collect();
+            all.extend(parents.clone());
+        }
+        // Some may have ended meanwhile.
+        Command::new("kill").args(["-s", signal]).args(all).output().unwrap();
     }
 
     pub fn log(&self) -> String {

@@ -21,6 +21,8 @@ pub(super) async fn choose(services: &Services, plan: &Plan, request: &Execution
     // A workflow would pass this on to its own tasks, whose pack hasn't asked for it.
     if !plan.is_workflow() {
         behavior.masks_http_credentials |= caller.masks_http_credentials;
+        // Only the workflow knows whether one task changes the account that the next logs in to.
+        behavior.reuses_connections = caller.reuses_connections;
     }
     Ok(behavior)
 }

@@ -1,0 +1,60 @@
+//! Reasons why a connection can't be opened.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::host_keys::HostKeyError;
+
+#[derive(Debug, thiserror::Error)]
+pub enum ConnectError {
+    #[error("{0}")]
+    HostKey(#[from] HostKeyError),
+    #[error("Authentication failed.")]
+    Refused,
+    #[error("Authentication failed. The certificate \"{0}\" has expired or isn't valid yet")]
+    OutdatedCertificate(String),
+    #[error("Authentication failed. The host closed the connection, perhaps after too many keys: set IdentitiesOnly")]
+    Expelled,
+    #[error("The host's banner isn't UTF-8. Convert it, or let the host offer the cipher aes256-gcm@openssh.com")]
+    Banner,
+    #[error("The connection was closed before the host had identified itself")]
+    Dropped,
+    #[error("No connection within {} seconds", .0.as_secs())]
+    TimedOut(Duration),
+    #[error("{0}")]
+    Ssh(#[from] russh::Error),
+    #[error("{0}. For a host that supports only old algorithms, set `ssh.legacy_algorithms`")]
+    Algorithms(russh::Error),
+    #[error("{0}")]
+    Io(#[from] io::Error),
+    #[error("the agent: {0}")]
+    Agent(String),
+    #[error("Through its ProxyCommand: {cause}{}{stderr}", if stderr.is_empty() { "" } else { ". The command wrote: " })]
+    ProxyCommand { cause: Box<Self>, stderr: String },
+    #[error("Jump host {hop}: {cause}")]
+    JumpHost { hop: String, cause: Arc<Self> },
+    #[error("Jump host {hop} can't reach {host}, port {port}: {reason}")]
+    Forwarding { hop: String, host: String, port: u16, reason: String },
+}
+
+impl ConnectError {
+    /// Returns `true` if the key of the host, or of a jump host, was rejected. Further attempts can't succeed then.
+    pub fn is_host_key(&self) -> bool {
+        matches!(self.root(), Self::HostKey(_))
+    }
+
+    pub(super) fn root(&self) -> &Self {
+        match self {
+            Self::JumpHost { cause, .. } => cause.root(),
+            Self::ProxyCommand { cause, .. } => cause.root(),
+            other => other,
+        }
+    }
+}
+
+impl From<russh::SendError> for ConnectError {
+    fn from(_: russh::SendError) -> Self {
+        Self::Ssh(russh::Error::SendError)
+    }
+}

@@ -1,0 +1,129 @@
+//! The start of an SSH session: algorithms, the check of the host's key, and the login.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use russh::client::{self, Config, GexParams, Handle};
+use russh::keys::PublicKeyOrCertificate;
+use russh::{cipher, kex, mac};
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+use tokio_util::sync::DropGuard;
+
+use super::authenticate::authenticate;
+use super::banner::{self, BannerFilter, Banners, InboundKey};
+use super::error::ConnectError;
+use super::host_keys::{HostKeys, HostVerifier};
+use super::route::Route;
+use super::transport::Transport;
+use crate::remote::options::SshOptions;
+
+/// Interval between keep-alive messages. A host that leaves three of them unanswered counts as lost.
+const KEEPALIVE: Duration = Duration::from_secs(15);
+
+/// Algorithms that the SSH library knows but doesn't offer by itself. They are the last choice.
+const MORE_KEY_EXCHANGES: [kex::Name; 3] = [kex::ECDH_SHA2_NISTP256, kex::ECDH_SHA2_NISTP384, kex::ECDH_SHA2_NISTP521];
+const LEGACY_KEY_EXCHANGES: [kex::Name; 3] = [kex::DH_G14_SHA1, kex::DH_GEX_SHA1, kex::DH_G1_SHA1];
+const LEGACY_CIPHERS: [cipher::Name; 4] =
+    [cipher::AES_256_CBC, cipher::AES_192_CBC, cipher::AES_128_CBC, cipher::TRIPLE_DES_CBC];
+const LEGACY_MACS: [mac::Name; 2] = [mac::HMAC_SHA1_ETM, mac::HMAC_SHA1];
+
+/// Session with a host or a jump host, after login. Closed on drop.
+pub struct Link {
+    pub handle: Handle<Client>,
+    pub opened: Instant,
+    _transport: DropGuard,
+}
+
+/// Handler of a session's events.
+pub struct Client {
+    verifier: HostVerifier,
+    /// Takes the secret of the first key exchange, if banners are skipped.
+    secret: Option<oneshot::Sender<Vec<u8>>>,
+}
+
+impl client::Handler for Client {
+    type Error = ConnectError;
+
+    async fn check_server_key(&mut self, key: &PublicKeyOrCertificate) -> Result<bool, ConnectError> {
+        self.verifier.check(key).await?;
+        Ok(true)
+    }
+
+    async fn kex_done(
+        &mut self,
+        secret: Option<&[u8]>,
+        _: &russh::Names,
+        _: &mut client::Session,
+    ) -> Result<(), ConnectError> {
+        if let (Some(sender), Some(secret)) = (self.secret.take(), secret) {
+            let _ = sender.send(secret.to_vec());
+        }
+        Ok(())
+    }
+}
+
+pub struct Handshaker {
+    host_keys: HostKeys,
+    legacy_algorithms: bool,
+}
+
+impl Handshaker {
+    pub fn new(options: &SshOptions) -> Self {
+        let host_keys = HostKeys::new(options.host_keys, options.known_hosts_file());
+        Self { host_keys, legacy_algorithms: options.legacy_algorithms }
+    }
+
+    /// Logs in. The caller must set a timeout.
+    pub async fn log_in(&self, route: &Route, transport: Transport, banners: Banners) -> Result<Link, ConnectError> {
+        let verifier = self.host_keys.verifier(&route.host, route.port, &route.trust);
+        let mut config = self.config();
+        verifier.prefer_known(&mut config.preferred).await?;
+        let is_filtered = banners == Banners::Skipped;
+        if is_filtered {
+            banner::restrict(&mut config.preferred);
+        }
+        let ((secret_sender, mut secret), (key_sender, key)) = (oneshot::channel(), oneshot::channel());
+        let (stream, guard) = transport.relay(is_filtered.then_some(BannerFilter(key)));
+        let client = Client { verifier, secret: is_filtered.then_some(secret_sender) };
+        let connected = client::connect_stream(Arc::new(config), stream, client).await;
+        let mut handle = connected.map_err(|error| self.explain(error, banners))?;
+        if let (Ok(secret), Some(session)) = (secret.try_recv(), handle.agent_session_binding()) {
+            let _ = key_sender.send(InboundKey::derive(&secret, session.session_id()).ok_or(ConnectError::Banner)?);
+        }
+        match authenticate(&mut handle, &route.user, &route.credential).await {
+            Ok(()) => Ok(Link { handle, opened: Instant::now(), _transport: guard }),
+            // The library reports the end of a session as a refusal. Only the session's task has the cause.
+            Err(error) if handle.is_closed() => Err(match handle.await {
+                Err(ConnectError::Ssh(russh::Error::SshEncoding(_))) => ConnectError::Banner,
+                _ => error,
+            }),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn config(&self) -> Config {
+        let mut config = Config { keepalive_interval: Some(KEEPALIVE), ..Config::default() };
+        let preferred = &mut config.preferred;
+        preferred.kex.to_mut().extend(MORE_KEY_EXCHANGES);
+        preferred.cipher.to_mut().push(cipher::AES_128_GCM);
+        if self.legacy_algorithms {
+            // By default the library rejects groups with less than 3072 bits.
+            config.gex = GexParams::new(2048, 3072, 8192).unwrap_or_default();
+            preferred.kex.to_mut().extend(LEGACY_KEY_EXCHANGES);
+            preferred.cipher.to_mut().extend(LEGACY_CIPHERS);
+            preferred.mac.to_mut().extend(LEGACY_MACS);
+        }
+        config
+    }
+
+    fn explain(&self, error: ConnectError, banners: Banners) -> ConnectError {
+        let ConnectError::Ssh(error) = error else { return error };
+        match error {
+            russh::Error::NoCommonAlgo { .. } if banners == Banners::Skipped => ConnectError::Banner,
+            russh::Error::NoCommonAlgo { .. } if !self.legacy_algorithms => ConnectError::Algorithms(error),
+            russh::Error::Disconnect | russh::Error::IO(_) => ConnectError::Dropped,
+            error => error.into(),
+        }
+    }
+}

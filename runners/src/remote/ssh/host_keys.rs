@@ -1,0 +1,244 @@
+//! Verification of host keys and host certificates.
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use russh::Preferred;
+use russh::keys::ssh_key::public::KeyData;
+use russh::keys::{Algorithm, Certificate, HashAlg, PublicKeyOrCertificate};
+
+use super::authenticate::is_current;
+use super::known_hosts::{KeyRole, KnownHosts, KnownKey};
+use super::patterns::matches_patterns;
+use super::route::HostTrust;
+use crate::remote::options::HostKeyPolicy;
+use crate::remote::target::SSH_PORT;
+
+/// The ssh configuration may name another file for each host.
+const MAX_INDEXED_FILES: usize = 1_000;
+
+/// Reason why a host's key is rejected.
+#[derive(Debug, thiserror::Error)]
+pub enum HostKeyError {
+    #[error("there is no file of known hosts to check the host's key against")]
+    NoFile,
+    #[error("{}: {error}", file.display())]
+    Inaccessible { file: PathBuf, error: std::io::Error },
+    #[error("The host's key {fingerprint} is revoked in {}", file.display())]
+    Revoked { fingerprint: String, file: PathBuf },
+    #[error(
+        "The host's key has changed: {fingerprint} is not the one in {}. If this is expected, remove the old entry",
+        file.display()
+    )]
+    Changed { fingerprint: String, file: PathBuf },
+    #[error("The host is not known: its key {fingerprint} is not in {}", file.display())]
+    Unknown { fingerprint: String, file: PathBuf },
+    #[error("The host's certificate {0}")]
+    Certificate(#[from] CertificateError),
+    #[error(transparent)]
+    Aborted(#[from] tokio::task::JoinError),
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum CertificateError {
+    #[error("has expired or isn't valid yet")]
+    Outdated,
+    #[error("isn't signed by an authority that is trusted for this host")]
+    Untrusted,
+    #[error("is a user's certificate, or has unknown critical options")]
+    Unsuitable,
+    #[error("isn't valid for the name {0}")]
+    OtherName(String),
+}
+
+/// Checks keys against files in the format of OpenSSH's `known_hosts`. Clones share the indexes of the files.
+#[derive(Clone)]
+pub struct HostKeys {
+    policy: HostKeyPolicy,
+    file: Option<PathBuf>,
+    indexes: Arc<Mutex<Indexes>>,
+}
+
+type Indexes = HashMap<PathBuf, KnownHosts>;
+
+/// Checks the key of one host.
+#[derive(Clone)]
+pub struct HostVerifier {
+    keys: HostKeys,
+    other_files: Vec<PathBuf>,
+    /// The host's name in certificates.
+    principal: String,
+    /// Its name in the files, which includes an unusual port.
+    name: String,
+}
+
+impl HostKeys {
+    pub fn new(policy: HostKeyPolicy, file: Option<PathBuf>) -> Self {
+        Self { policy, file, indexes: Arc::default() }
+    }
+
+    pub fn verifier(&self, host: &str, port: u16, trust: &HostTrust) -> HostVerifier {
+        let principal = trust.alias.as_deref().unwrap_or(host).to_ascii_lowercase();
+        let name =
+            if port == SSH_PORT || trust.alias.is_some() { principal.clone() } else { format!("[{principal}]:{port}") };
+        HostVerifier { keys: self.clone(), other_files: trust.files.clone(), principal, name }
+    }
+}
+
+impl HostVerifier {
+    /// Requests the algorithms of the host's known keys first, since another key would count as changed. If the host
+    /// has an authority, requests a certificate before these.
+    pub async fn prefer_known(&self, preferred: &mut Preferred) -> Result<(), HostKeyError> {
+        if self.keys.policy == HostKeyPolicy::Off {
+            return Ok(());
+        }
+        let this = self.clone();
+        let read = tokio::task::spawn_blocking(move || {
+            let known = this.known(&mut this.keys.indexes.lock());
+            known.map(|known| known.into_iter().map(|(known, _)| known).collect::<Vec<_>>())
+        });
+        let known = read.await??;
+        // An RSA key works with any hash.
+        let is_known = |algorithm: &Algorithm| {
+            let mut own = known.iter().filter(|known| known.role == KeyRole::Host).map(|known| known.key.algorithm());
+            own.any(|own| {
+                own == *algorithm || matches!((own, algorithm), (Algorithm::Rsa { .. }, Algorithm::Rsa { .. }))
+            })
+        };
+        preferred.key.to_mut().sort_by_key(|algorithm| !is_known(algorithm));
+        if known.iter().any(|known| known.role == KeyRole::Authority) {
+            preferred.host_key_certificates = preferred.key.clone();
+        }
+        Ok(())
+    }
+
+    pub async fn check(&self, presented: &PublicKeyOrCertificate) -> Result<(), HostKeyError> {
+        if self.keys.policy == HostKeyPolicy::Off {
+            return Ok(());
+        }
+        let (key, certificate) = match presented {
+            PublicKeyOrCertificate::PublicKey { key, .. } => (key.key_data().clone(), None),
+            PublicKeyOrCertificate::Certificate(one) => (one.public_key().clone(), Some(one.clone())),
+        };
+        let this = self.clone();
+        tokio::task::spawn_blocking(move || this.check_now(&key, certificate.as_ref())).await?
+    }
+
+    /// As in OpenSSH, the key of a certificate that isn't accepted is treated like a plain key.
+    fn check_now(&self, key: &KeyData, certificate: Option<&Certificate>) -> Result<(), HostKeyError> {
+        let mut indexes = self.keys.indexes.lock();
+        let known = self.known(&mut indexes)?;
+        let find =
+            |role, key: &KeyData| known.iter().find(|(known, _)| known.role == role && known.key.key_data() == key);
+        let fingerprint = |key: &KeyData| key.fingerprint(HashAlg::Sha256).to_string();
+        for key in std::iter::once(key).chain(certificate.map(Certificate::signature_key)) {
+            if let Some((_, file)) = find(KeyRole::Revoked, key) {
+                return Err(HostKeyError::Revoked { fingerprint: fingerprint(key), file: file.into() });
+            }
+        }
+        let certified = certificate.map(|certificate| self.check_certificate(certificate, &known));
+        if matches!(certified, Some(Ok(()))) || find(KeyRole::Host, key).is_some() {
+            return Ok(());
+        }
+        if let Some((_, file)) = known.iter().find(|(known, _)| known.role == KeyRole::Host) {
+            return Err(HostKeyError::Changed { fingerprint: fingerprint(key), file: file.into() });
+        }
+        let file = self.keys.file.clone().ok_or(HostKeyError::NoFile)?;
+        if self.keys.policy == HostKeyPolicy::Strict {
+            certified.transpose()?;
+            return Err(HostKeyError::Unknown { fingerprint: fingerprint(key), file });
+        }
+        let learned = indexes.entry(file.clone()).or_default().append(&file, &self.name, &key.clone().into());
+        learned.map_err(|error| HostKeyError::Inaccessible { file, error })
+    }
+
+    fn check_certificate(
+        &self,
+        certificate: &Certificate,
+        known: &[(KnownKey, &Path)],
+    ) -> Result<(), CertificateError> {
+        if !is_current(certificate) {
+            return Err(CertificateError::Outdated);
+        }
+        let authorities = known.iter().filter(|(known, _)| known.role == KeyRole::Authority);
+        let authorities: Vec<_> = authorities.map(|(known, _)| known.key.fingerprint(HashAlg::Sha256)).collect();
+        certificate.validate(&authorities).map_err(|_| CertificateError::Untrusted)?;
+        if !certificate.cert_type().is_host() || !certificate.critical_options().is_empty() {
+            return Err(CertificateError::Unsuitable);
+        }
+        // A certificate without names is valid for all hosts of its authority.
+        let names = certificate.valid_principals();
+        if !names.is_empty() && !matches_patterns(&self.principal, names.iter().map(String::as_str)) {
+            return Err(CertificateError::OtherName(self.principal.clone()));
+        }
+        Ok(())
+    }
+
+    /// Returns the keys that concern the host, each with its file. Blocks.
+    fn known(&self, indexes: &mut Indexes) -> Result<Vec<(KnownKey, &Path)>, HostKeyError> {
+        if indexes.len() >= MAX_INDEXED_FILES {
+            indexes.clear();
+        }
+        let mut known = Vec::new();
+        for file in self.keys.file.iter().chain(&self.other_files) {
+            let index = indexes.entry(file.clone()).or_default();
+            index.refresh(file).map_err(|error| HostKeyError::Inaccessible { file: file.clone(), error })?;
+            let mut keys = index.keys_of(&self.name);
+            // Authorities and revocations apply to all ports of a host.
+            if self.name != self.principal && index.has_markers {
+                keys.extend(index.keys_of(&self.principal).into_iter().filter(|known| known.role != KeyRole::Host));
+            }
+            known.extend(keys.into_iter().map(|key| (key, file.as_path())));
+        }
+        Ok(known)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ONE: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJdD7y3aLq454yWBdwLWbieU1ebz9/cu7/QEXn9OIeZJ";
+    const TWO: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIA6rWI3G1sz07DnfFlrouTcysQlj2P+jpNSOEWD9OJ3X";
+
+    fn key(text: &str) -> PublicKeyOrCertificate {
+        russh::keys::PublicKey::from_openssh(text).unwrap().into()
+    }
+
+    impl HostKeys {
+        async fn check(&self, host: &str, port: u16, key: &PublicKeyOrCertificate) -> Result<(), HostKeyError> {
+            self.verifier(host, port, &HostTrust::default()).check(key).await
+        }
+    }
+
+    #[tokio::test]
+    async fn policies() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("ssh/known_hosts");
+        let with = |policy| HostKeys::new(policy, Some(file.clone()));
+        assert!(with(HostKeyPolicy::Strict).check("h", 22, &key(ONE)).await.is_err());
+        assert!(with(HostKeyPolicy::Off).check("h", 22, &key(ONE)).await.is_ok());
+        assert!(!file.exists());
+        let accepting = with(HostKeyPolicy::AcceptNew);
+        assert!(accepting.check("h", 22, &key(ONE)).await.is_ok());
+        assert!(accepting.check("h", 2222, &key(TWO)).await.is_ok());
+        assert!(with(HostKeyPolicy::Strict).check("h", 22, &key(ONE)).await.is_ok());
+        assert!(with(HostKeyPolicy::Strict).check("h", 2222, &key(TWO)).await.is_ok());
+        let changed = accepting.check("h", 22, &key(TWO)).await.unwrap_err().to_string();
+        assert!(changed.contains("has changed"), "{changed}");
+        assert!(with(HostKeyPolicy::Off).check("h", 22, &key(TWO)).await.is_ok());
+        let mut preferred = Preferred::default();
+        preferred.key.to_mut().reverse();
+        accepting.verifier("h", 22, &HostTrust::default()).prefer_known(&mut preferred).await.unwrap();
+        assert_eq!(preferred.key[0], Algorithm::Ed25519);
+        assert_eq!(std::fs::read_to_string(&file).unwrap().lines().count(), 2);
+        std::fs::write(&file, format!("@revoked * {TWO}\n*.example.org {ONE}\n")).unwrap();
+        assert!(with(HostKeyPolicy::Strict).check("a.example.org", 22, &key(ONE)).await.is_ok());
+        let revoked = accepting.check("new", 22, &key(TWO)).await.unwrap_err().to_string();
+        assert!(revoked.contains("is revoked"), "{revoked}");
+        // A revoked key doesn't make a host known.
+        assert!(accepting.check("new", 22, &key(ONE)).await.is_ok());
+    }
+}

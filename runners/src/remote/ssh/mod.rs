@@ -1,0 +1,82 @@
+//! The node's SSH client.
+//!
+//! `plan` turns the parameters and the ssh configuration (`config`) into a [`Route`] for each host. A connection is one
+//! that an earlier task left (`kept`), or a new one: `dial` opens its `transport`, through shared `jump_hosts` if the
+//! route has any; `handshake` checks the host's key (`host_keys`); and `authenticate` presents the `credentials`.
+
+mod authenticate;
+mod banner;
+mod config;
+mod connection;
+mod credentials;
+mod dial;
+mod encrypted_pem;
+mod error;
+mod file_stamp;
+mod handshake;
+mod host_keys;
+mod jump_hosts;
+mod kept;
+mod known_hosts;
+mod patterns;
+mod plan;
+mod proxy_command;
+mod route;
+mod transport;
+
+use model::Object;
+
+pub use config::check_config;
+pub use connection::Connection;
+pub use credentials::is_key_text;
+pub use error::ConnectError;
+pub use kept::Reuse;
+pub use plan::{Destination, NoRoute};
+pub use route::{Route, Via};
+
+use super::options::SshOptions;
+use crate::runner::AttemptError;
+
+pub struct SshClient {
+    options: SshOptions,
+    resolver: config::Resolver,
+    dialer: dial::Dialer,
+    kept: kept::KeptConnections,
+}
+
+impl SshClient {
+    pub fn new(options: SshOptions) -> Self {
+        Self {
+            resolver: config::Resolver::new(options.config_file.clone()),
+            dialer: dial::Dialer::new(&options),
+            kept: kept::KeptConnections::default(),
+            options,
+        }
+    }
+
+    /// Returns the destinations for the parameter `hosts`, in its order and without duplicates.
+    pub async fn destinations(
+        &self,
+        parameters: &Object,
+        team: Option<&str>,
+        execution: &str,
+    ) -> Result<Vec<Destination>, AttemptError> {
+        Box::pin(plan::destinations(self, parameters, team, execution)).await
+    }
+
+    /// Returns a connection that no other attempt uses. A kept one is returned only after the host has opened a channel
+    /// on it, so replacing a lost connection never repeats a command.
+    pub async fn connect(&self, route: &Route, reuse: Reuse) -> Result<Connection, ConnectError> {
+        if let Some(connection) = self.kept.take(route, reuse)
+            && connection.confirm_alive().await
+        {
+            return Ok(connection);
+        }
+        Ok(Connection::new(self.dialer.open(route).await?, route.clone(), reuse))
+    }
+
+    /// Keeps a connection on which nothing runs any more, if it was opened for reuse. Otherwise closes it.
+    pub fn keep(&self, connection: Connection) {
+        self.kept.insert(connection);
+    }
+}

@@ -1,0 +1,143 @@
+//! Certificates, several keys and banners.
+
+use std::path::Path;
+
+use runners::remote::options::{HostKeyPolicy, SshOptions};
+use runners::remote::ssh::{Reuse, Route, SshClient};
+use serde_json::{Value, json};
+use test_support::object;
+use test_support::sshd::{Sshd, keygen, output};
+
+use super::access::Agent;
+use super::here;
+
+pub fn options(sshd: &Sshd) -> SshOptions {
+    SshOptions {
+        agent: None,
+        user: sshd.user.clone(),
+        key_file: Some(sshd.key()),
+        known_hosts: Some(sshd.at("known_hosts")),
+        config_file: Some(sshd.at("ssh_config")),
+        ..SshOptions::default()
+    }
+}
+
+pub async fn route(client: &SshClient, parameters: Value, team: Option<&str>) -> Route {
+    client.destinations(&object(parameters), team, "e").await.unwrap().remove(0).route.unwrap()
+}
+
+async fn log_in(client: &SshClient, parameters: Value) -> Result<(), String> {
+    let connected = client.connect(&route(client, parameters, None).await, Reuse::Never).await;
+    connected.map_err(|error| error.to_string())?.open_session().await.map(drop).map_err(|error| error.to_string())
+}
+
+/// Writes `KEY-cert.pub`.
+fn sign(authority: &Path, key: &Path, more: &[&str]) {
+    let common = ["-q", "-I", "test", "-s", authority.to_str().unwrap()];
+    output("ssh-keygen", &[&common, more, &[key.with_extension("pub").to_str().unwrap()]].concat());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn user_certificates_from_files_parameters_and_agents() {
+    let keys = tempfile::tempdir().unwrap();
+    let at = |name: &str| keys.path().join(name);
+    keygen(&at("ca"), "ed25519", "");
+    let Some(sshd) = Sshd::with("127.0.0.1", &format!("TrustedUserCAKeys {}", at("ca.pub").display()), None) else {
+        return;
+    };
+    let host = json!({"hosts": here(&sshd)});
+    let with_key = |name: &str| SshClient::new(SshOptions { key_file: Some(at(name)), ..options(&sshd) });
+    for kind in ["rsa", "ed25519"] {
+        keygen(&at(kind), kind, "");
+        sign(&at("ca"), &at(kind), &["-n", &sshd.user, "-V", "-2d:-1d"]);
+        let error = log_in(&with_key(kind), host.clone()).await.unwrap_err();
+        assert!(error.contains("The certificate \"test\" has expired"), "{error}");
+        sign(&at("ca"), &at(kind), &["-n", &sshd.user]);
+        assert_eq!(log_in(&with_key(kind), host.clone()).await, Ok(()), "{}", sshd.log());
+    }
+    let text = ["ed25519", "ed25519-cert.pub"].map(|name| std::fs::read_to_string(at(name)).unwrap()).concat();
+    for key in [json!(text), json!(at("ed25519"))] {
+        log_in(&with_key("none"), json!({"hosts": here(&sshd), "private_key": key})).await.unwrap();
+    }
+    let with_agent =
+        |name: &str| SshClient::new(SshOptions { key_file: None, agent: Some(at(name)), ..options(&sshd) });
+    let _both = Agent::start(&at("both"), &at("ed25519"));
+    log_in(&with_agent("both"), host.clone()).await.unwrap();
+
+    std::fs::rename(at("ed25519-cert.pub"), at("elsewhere")).unwrap();
+    let _plain = Agent::start(&at("plain"), &at("ed25519"));
+    log_in(&with_agent("plain"), host.clone()).await.unwrap_err();
+    std::fs::write(sshd.at("ssh_config"), format!("CertificateFile {}", at("elsewhere").display())).unwrap();
+    log_in(&with_agent("plain"), host.clone()).await.unwrap();
+    log_in(&with_key("ed25519"), host).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn host_certificates_need_their_authority_name_and_time() {
+    let keys = tempfile::tempdir().unwrap();
+    let at = |name: &str| keys.path().join(name);
+    ["ca", "other", "host"].iter().for_each(|name| keygen(&at(name), "ed25519", ""));
+    sign(&at("ca"), &at("host"), &["-h"]);
+    let certified = format!("HostKey {0}\nHostCertificate {0}-cert.pub", at("host").display());
+    let Some(sshd) = Sshd::with("127.0.0.1", &certified, None) else { return };
+    let client = SshClient::new(SshOptions { host_keys: HostKeyPolicy::Strict, ..options(&sshd) });
+    let (host, authority) = (json!({"hosts": here(&sshd)}), std::fs::read_to_string(at("ca.pub")).unwrap());
+    std::fs::write(sshd.at("known_hosts"), format!("@cert-authority 127.* {authority}")).unwrap();
+    // sshd reads its certificate for each connection.
+    sign(&at("ca"), &at("host"), &["-h", "-n", "127.0.0.1"]);
+    log_in(&client, host.clone()).await.unwrap();
+    for (signer, arguments, reason) in [
+        ("other", ["-h", "-n", "127.0.0.1"], "isn't signed by an authority"),
+        ("ca", ["-h", "-V", "-2d:-1d"], "has expired"),
+        ("ca", ["-q", "-n", "127.0.0.1"], "is a user's certificate"),
+        ("ca", ["-h", "-n", "web"], "isn't valid for the name 127.0.0.1"),
+    ] {
+        sign(&at(signer), &at("host"), &arguments);
+        let error = log_in(&client, host.clone()).await.unwrap_err();
+        assert!(error.contains(reason), "{error}");
+    }
+    std::fs::write(at("more"), format!("@cert-authority web {authority}")).unwrap();
+    std::fs::write(sshd.at("ssh_config"), format!("HostKeyAlias web\nUserKnownHostsFile {}", at("more").display()))
+        .unwrap();
+    log_in(&client, host.clone()).await.unwrap();
+    std::fs::write(sshd.at("known_hosts"), format!("@revoked * {authority}")).unwrap();
+    assert!(log_in(&client, host).await.unwrap_err().contains("is revoked"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn all_identity_files_are_tried_and_then_the_agent() {
+    let Some(sshd) = Sshd::start() else { return };
+    keygen(&sshd.at("other"), "ed25519", "");
+    std::fs::copy(sshd.key(), sshd.at(&format!("127.0.0.1 {}%", sshd.user))).unwrap();
+    let _agent = Agent::start(&sshd.at("agent"), &sshd.key());
+    let client = SshClient::new(options(&sshd));
+    for (more, is_accepted) in [
+        ("", false),
+        ("IdentityFile \"DIR/%h %r%%\"\nBindAddress 127.0.0.7", true),
+        ("IdentityAgent DIR/agent", true),
+        ("IdentityAgent DIR/agent\nIdentitiesOnly yes", false),
+        ("IdentityAgent DIR/agent\nIdentitiesOnly yes\nIdentityFile DIR/key.pub", true),
+    ] {
+        let config = format!("IdentityFile DIR/missing\nIdentityFile DIR/other\n{more}");
+        std::fs::write(sshd.at("ssh_config"), config.replace("DIR", sshd.directory.path().to_str().unwrap())).unwrap();
+        let login = log_in(&client, json!({"hosts": here(&sshd)})).await;
+        assert_eq!(login.is_ok(), is_accepted, "{more}: {login:?}");
+    }
+    assert!(sshd.log().contains("from 127.0.0.7"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn banners_may_have_any_encoding() {
+    let banner = tempfile::NamedTempFile::new().unwrap();
+    let setting = format!("Banner {}", banner.path().display());
+    let Some(sshd) = Sshd::with("127.0.0.1", &setting, None) else { return };
+    let client = SshClient::new(options(&sshd));
+    for text in ["Accès réservé\n".as_bytes(), b"\x8c\x78\x8d\x90\n", b"Acc\xe8s r\xe9serv\xe9\n"] {
+        std::fs::write(banner.path(), text).unwrap();
+        log_in(&client, json!({"hosts": here(&sshd), "bastion_host": here(&sshd)})).await.unwrap();
+    }
+    let refused = log_in(&client, json!({"hosts": here(&sshd), "username": "nobody"})).await;
+    assert_eq!(refused.unwrap_err(), "Authentication failed.");
+    let Some(old) = Sshd::with("127.0.0.1", &format!("{setting}\nCiphers aes128-ctr"), None) else { return };
+    assert!(log_in(&client, json!({"hosts": here(&old)})).await.unwrap_err().contains("banner isn't UTF-8"));
+}
