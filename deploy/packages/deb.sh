@@ -54,6 +54,6 @@ package() { # name, program, dependencies, further fields
 
 # The RPM packages are made from the same trees, without this file.
 install -D -m 644 "$here/deb/needrestart.conf" "$layout/squall/etc/needrestart/conf.d/squall.conf"
-package squall squall "squall-cli (>= $version), python3, systemd | systemd-standalone-sysusers"
+package squall squall "squall-cli (>= $version), openssh-client, python3, systemd | systemd-standalone-sysusers"
 rm -r "$layout/squall/etc/needrestart"
 package squall-cli st2 ""

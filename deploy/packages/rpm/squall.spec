@@ -12,8 +12,8 @@ Version: %{dist_version}
 Release: 1
 Summary: Event-driven automation, compatible with StackStorm
 License: Apache-2.0
-Requires: squall-cli >= %{version}, python3, systemd
-Recommends: git, openssh-clients, sudo
+Requires: squall-cli >= %{version}, openssh-clients, python3, systemd
+Recommends: git, sudo
 Conflicts: st2
 AutoReqProv: yes
 

@@ -61,6 +61,9 @@ pub(super) async fn check_config(config: &Config) -> Vec<Finding> {
         });
         findings.push(check_users(config).await);
     }
+    if let Some(file) = config.ssh.config_file.as_ref().filter(|_| config.node.has(Role::Runner)) {
+        findings.push(super::ssh::check(file).await);
+    }
     if !config.workflow.is_embedded() {
         findings.push(super::commits::check(config).await);
     }

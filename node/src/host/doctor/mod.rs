@@ -6,6 +6,7 @@ mod commits;
 mod host;
 mod references;
 mod secrets;
+mod ssh;
 mod teams;
 mod upgrade;
 
