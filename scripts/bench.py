@@ -124,6 +124,13 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         oversized("the largest event, for an action", "processed"),
         oversized("the largest event, for a workflow", "processed"),
     ]),
+    "fleet": (RESULT, [
+        Row("Squall, a workflow of edition 2", "fleet", "fleet of 200 hosts, Squall: # s", "{} s"),
+        Row("`ssh` with ControlMaster", "fleet", "fleet of 200 hosts, ssh: # s", "{} s"),
+        Row("Ansible's `raw`", "fleet", "fleet of 200 hosts, Ansible: # s", "{} s"),
+        Row("the node's CPU time for 50 logins, with 10,000 more names in `known_hosts`", "fleet",
+            "50 logins with 10000 more known hosts: # times", "{} times as much"),
+    ]),
     "cluster": (RESULT, [
         latency(NOOP.label, "cluster-latency", "cluster, POST to terminal state, noop"),
         Row("executions per second, from 48 connections", "cluster-latency", "cluster, executions/s, noop: # (", "{}"),

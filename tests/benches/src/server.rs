@@ -18,10 +18,6 @@ pub struct Server {
 }
 
 impl Server {
-    pub async fn start(bin_dir: &Path, data_dir: &Path) -> Result<Self> {
-        Self::start_with(bin_dir, data_dir, &[]).await
-    }
-
     pub async fn start_with(bin_dir: &Path, data_dir: &Path, environment: &[(&str, &str)]) -> Result<Self> {
         let addresses = data_dir.join("addresses.json");
         let _ = std::fs::remove_file(&addresses);

@@ -7,6 +7,7 @@ mod criteria;
 mod elements;
 mod executions;
 pub mod fairness;
+mod fleet;
 pub mod history;
 mod idle;
 mod oversized;
@@ -37,7 +38,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules storms elements fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests waits validation python sensors pack-edits oversized api history teams purge";
+const ALL: &str = "idle latency throughput rules storms elements fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests waits validation python sensors pack-edits oversized api history teams fleet purge";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -68,6 +69,7 @@ pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: 
                 purge::run(std::slice::from_ref(&client.access)).await?;
             }
             "history" => history::run(&bench).await?,
+            "fleet" => fleet::run(&bench).await?,
             "teams" => teams::run(&bench).await?,
             "workflows" => workflows::run(&bench).await?,
             "workflow-cost" => workflow_cost::run(&bench, bin_dirs).await?,
@@ -96,7 +98,11 @@ pub struct Bench {
 impl Bench {
     /// Starts the node, and logs in as its administrator.
     async fn start(&self) -> Result<(Server, Client)> {
-        let server = Server::start(&self.bin_dir, self.data.path()).await?;
+        self.start_with(&[]).await
+    }
+
+    async fn start_with(&self, environment: &[(&str, &str)]) -> Result<(Server, Client)> {
+        let server = Server::start_with(&self.bin_dir, self.data.path(), environment).await?;
         let api = Api::login(&format!("http://{}", server.authority), "st2admin", PASSWORD).await?;
         let client = Client::connect(&api).await?;
         Ok((server, client))
