@@ -48,7 +48,7 @@ use crate::http::{ApiError, RequestContext, Result};
 fn texts(keys: Vec<Key>) -> impl Iterator<Item = String> {
     keys.into_iter().filter_map(|key| match key {
         Key::Text(text) => Some(text),
-        Key::Int(_) => None,
+        Key::Int(_) | Key::List(_) => None,
     })
 }
 

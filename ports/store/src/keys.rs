@@ -5,10 +5,23 @@ use model::{Collection, Key, KeyKind};
 use crate::error::{Result, StoreError};
 use crate::query::{Condition, Order, Query};
 
+/// Returns the type of a field that can be compared and sorted, which a list can't.
 pub fn kind_of(collection: &Collection, field: &str) -> Result<KeyKind> {
     match collection.fields.iter().find(|(declared, _)| *declared == field) {
+        Some((_, KeyKind::List)) => Err(StoreError::Misuse(format!("{}.{field} is a list", collection.name))),
         Some((_, kind)) => Ok(*kind),
         None => Err(StoreError::Misuse(format!("{} declares no field {field}", collection.name))),
+    }
+}
+
+pub(crate) fn is_list(collection: &Collection, field: &str) -> bool {
+    collection.fields.contains(&(field, KeyKind::List))
+}
+
+pub(crate) fn check_list(collection: &Collection, field: &str) -> Result<()> {
+    match is_list(collection, field) {
+        true => Ok(()),
+        false => Err(StoreError::Misuse(format!("{} declares no list {field}", collection.name))),
     }
 }
 
@@ -43,6 +56,7 @@ fn check_conditions(collection: &Collection, conds: &[Condition]) -> Result<()> 
                 keys.iter().try_for_each(|key| check_key(collection, field, key))?;
             }
             Condition::Prefix(field, prefix) => check_key(collection, field, &Key::Text(prefix.clone()))?,
+            Condition::Has(field, _) => check_list(collection, field)?,
             Condition::Absent(field) | Condition::Present(field) => {
                 kind_of(collection, field)?;
             }

@@ -1,10 +1,11 @@
 //! Limits on the size and depth of what a call writes. All adapters reject more with [`StoreError::TooLarge`].
 
+use model::Key;
 use model::resource::stored_json::{self, MAX_DOCUMENT_DEPTH, MAX_READABLE_DEPTH};
 
 use crate::batch::{Batch, Write};
 use crate::error::{Result, StoreError};
-use crate::keys::check_key;
+use crate::keys::{check_key, check_list};
 
 pub const MAX_BATCH_WRITES: usize = 4_096;
 /// Maximum total size of the documents in a batch, in bytes.
@@ -26,7 +27,14 @@ pub fn check_batch(batch: &Batch) -> Result<usize> {
             let max_depth = if matches!(write, Write::Insert { .. }) { MAX_DOCUMENT_DEPTH } else { MAX_READABLE_DEPTH };
             stored_json::check(body, max_depth)?;
             total += body.len();
-            keys.iter().try_for_each(|(field, key)| check_key(collection, field, key))?;
+            for (field, key) in keys {
+                if let Key::List(items) = key {
+                    check_list(collection, field)?;
+                    total += items.iter().map(String::len).sum::<usize>();
+                } else {
+                    check_key(collection, field, key)?;
+                }
+            }
         }
     }
     within("batch", total, MAX_BATCH_BYTES, "bytes")?;

@@ -20,6 +20,8 @@ pub enum Condition {
     NotLt(&'static str, Key),
     /// The text starts with this prefix, which has no wildcards.
     Prefix(&'static str, String),
+    /// The [list](model::KeyKind::List) includes this text.
+    Has(&'static str, String),
     /// The document lacks the field.
     Absent(&'static str),
     Present(&'static str),
@@ -59,6 +61,7 @@ impl Condition {
             | Self::Ge(field, _)
             | Self::NotLt(field, _)
             | Self::Prefix(field, _)
+            | Self::Has(field, _)
             | Self::Absent(field)
             | Self::Present(field) => Some(field),
             Self::IdIn(_) | Self::IdRange(..) | Self::IdAfter(_) | Self::Either(..) => None,

@@ -39,6 +39,7 @@ pub fn has_text(value: &serde_json::Value, condition: &dyn Fn(&str) -> bool) -> 
 pub enum Key {
     Text(String),
     Int(i64),
+    List(Vec<String>),
 }
 
 /// A field's value, which may be missing.
@@ -76,6 +77,7 @@ macro_rules! key_types {
 key_types! {
     &str => |text| Self::Text(text.to_owned());
     String => |text| Self::Text(text);
+    Vec<String> => |items| Self::List(items);
     i64 => |number| Self::Int(number);
     bool => |flag| Self::Int(flag.into());
     Timestamp => |time| Self::Int(time.as_micros());
@@ -91,6 +93,9 @@ pub type Keys = Vec<(&'static str, Key)>;
 pub enum KeyKind {
     Text,
     Int,
+    /// Several texts. A query can only ask whether they include a given one. The field's index has a second field: an
+    /// integer that every document has, and that never changes.
+    List,
 }
 
 /// An index over declared fields, in their order.

@@ -126,7 +126,7 @@ async fn busy(services: &Services) -> Result<Option<BTreeSet<String>>> {
     let is_all = (running.len() as u64) < MAX_LONG_RUNNING_ACTIONS;
     let pack = |action| match action {
         Key::Text(action) => action.split_once('.').map(|(pack, _)| pack.to_owned()),
-        Key::Int(_) => None,
+        Key::Int(_) | Key::List(_) => None,
     };
     Ok(is_all.then(|| running.into_iter().filter_map(pack).collect()))
 }

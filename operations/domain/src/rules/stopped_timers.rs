@@ -21,7 +21,7 @@ pub async fn select(services: &Services, timers: &[&str]) -> Result<HashSet<Stri
         let enabled = with_rules(services, disabled.clone(), true).await?;
         stopped.extend(disabled.into_iter().filter(|timer| !enabled.contains(timer)).filter_map(|timer| match timer {
             Key::Text(reference) => Some(reference),
-            Key::Int(_) => None,
+            Key::Int(_) | Key::List(_) => None,
         }));
     }
     Ok(stopped)

@@ -23,6 +23,7 @@ pub(crate) fn value(key: &Key) -> Bson {
     match key {
         Key::Text(text) => Bson::String(text.clone()),
         Key::Int(number) => Bson::Int64(*number),
+        Key::List(items) => Bson::Array(items.iter().cloned().map(Bson::String).collect()),
     }
 }
 
@@ -119,6 +120,7 @@ fn condition(cond: &Condition) -> Fields {
             range.extend(prefix_upper_bound(prefix).map(|end| ("$lt".to_owned(), end.into())));
             doc! {column(field): range}
         }
+        Condition::Has(field, item) => doc! {column(field): {"$eq": item}},
         // Keys are never stored as null. An index can answer this query alone, unlike `$exists`.
         Condition::Absent(field) => doc! {column(field): Bson::Null},
         Condition::Present(field) => doc! {column(field): {"$exists": true}},

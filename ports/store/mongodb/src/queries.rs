@@ -286,7 +286,7 @@ pub(crate) async fn distinct(
     // Unlike `$exists`, a range is answered by the index alone: the server steps from value to value.
     let least = match kind_of(collection, field)? {
         KeyKind::Int => Bson::Int64(i64::MIN),
-        KeyKind::Text => Bson::String(String::new()),
+        KeyKind::Text | KeyKind::List => Bson::String(String::new()),
     };
     if limit == 0 {
         return Ok(Vec::new());

@@ -6,15 +6,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures::TryStreamExt as _;
 use model::Collection;
+use mongodb::bson::{Document, doc};
 use parking_lot::Mutex;
 use servers::shared;
-use store::Store;
-use store::contract::{COLLECTIONS, DOCS, Factory, NOTES};
+use store::contract::lists::labeled;
+use store::contract::{COLLECTIONS, DOCS, Factory, NOTES, batch, found, id, insert};
+use store::{Condition, Order, Query, Store};
 use store_mongodb::{MongoOptions, MongoStore};
 
 /// Stores of the tests that depend on unique keys, which a sharded collection can't have.
-const WITH_UNIQUE_KEYS: &str = "ignore unique sparse freed atomic within reopen one slots neighbours grouped-keys random random-at-once random-queries";
+const WITH_UNIQUE_KEYS: &str = "items ignore unique sparse freed atomic within reopen one slots neighbours grouped-keys random random-at-once random-queries";
 
 /// Stores in a database of this test's own, which is dropped at the end.
 struct Mongo {
@@ -75,3 +78,18 @@ impl Factory for Mongo {
 }
 
 store::store_contract!(maybe async { shared::address(shared::MONGODB).map(Mongo::new) });
+
+#[tokio::test]
+async fn items_of_lists_are_found_in_their_index() {
+    let Some(mongo) = shared::address(shared::MONGODB).map(Mongo::new) else { return };
+    let store = mongo.open("indexed").await;
+    let document = |n| insert(id(n), "{}", labeled(n, &["all", &format!("host{}", n % 100)]));
+    store.commit(batch((0..300).map(document))).await.unwrap();
+    let odd = Query::eq("tag", "odd").and(Condition::Has("labels", "host7".into()));
+    assert_eq!(found(&*store, &odd.order(Order::Desc("born")).limit(50)).await, [207, 107, 7].map(id));
+
+    let database = mongodb::Client::with_uri_str(&mongo.uri).await.unwrap().database(&mongo.database);
+    let used = [doc! {"$indexStats": {}}, doc! {"$match": {"name": "p_labels_born", "accesses.ops": {"$gt": 0}}}];
+    let mut used = database.collection::<Document>("indexed.contract_docs").aggregate(used).await.unwrap();
+    assert!(used.try_next().await.unwrap().is_some());
+}

@@ -94,7 +94,7 @@ impl<'a> Plan<'a> {
     /// it, or because it is declared after one of them, which means that fewer documents share a value.
     fn has_better_index(&self, cond: &Condition) -> bool {
         let Some(field) = listed_field(cond) else {
-            return matches!(cond, Condition::IdIn(_) | Condition::IdRange(..));
+            return matches!(cond, Condition::IdIn(_) | Condition::IdRange(..) | Condition::Has(..));
         };
         let indexes = self.table.collection.indexes;
         indexes.iter().position(|index| !index.only_values && index.fields[0] == field).is_some_and(|own| {

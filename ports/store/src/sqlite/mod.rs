@@ -15,6 +15,7 @@ mod document_cache;
 mod error;
 mod far_page;
 mod fences;
+mod list_index;
 mod lock;
 mod prepared;
 mod read_pool;
@@ -277,7 +278,7 @@ impl Store for SqliteStore {
     ) -> Result<Vec<Key>> {
         let select = select::distinct(self.table(collection, query)?, field, query, limit);
         match kind_of(collection, field)? {
-            KeyKind::Text => self.rows(select, |row| row.get(0).map(Key::Text)).await,
+            KeyKind::Text | KeyKind::List => self.rows(select, |row| row.get(0).map(Key::Text)).await,
             KeyKind::Int => self.rows(select, |row| row.get(0).map(Key::Int)).await,
         }
     }

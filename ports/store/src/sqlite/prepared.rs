@@ -21,6 +21,7 @@ pub(super) type Outcome = Result<Vec<WriteOutcome>>;
 #[derive(Debug)]
 pub(super) struct PreparedWrite {
     pub(super) table: Arc<Table>,
+    /// Its lists are JSON texts, as in their columns.
     pub(super) write: Write,
 }
 
@@ -34,8 +35,7 @@ pub(super) struct PreparedBatch {
 
 impl PreparedBatch {
     pub(super) fn new(batch: Batch, tables: &Tables) -> Result<Self> {
-        let prepare = |write: Write| Ok(PreparedWrite { table: Arc::clone(tables.get(write.collection())?), write });
-        let writes = batch.writes.into_iter().map(prepare).collect::<Result<_>>()?;
+        let writes = batch.writes.into_iter().map(|write| PreparedWrite::new(write, tables)).collect::<Result<_>>()?;
         Ok(Self { writes, fence: batch.fence, can_be_lost: batch.can_be_lost, is_read_often: batch.is_read_often })
     }
 
@@ -47,7 +47,7 @@ impl PreparedBatch {
         }
         // Outside of the savepoint, because the tables remember that they have stored this.
         self.writes.iter().try_for_each(|write| write.note_lacking(connection))?;
-        // A single statement is atomic by itself.
+        // A single write is atomic by itself.
         let has_savepoint = self.writes.len() > 1;
         if has_savepoint {
             run(connection, "SAVEPOINT batch")?;
@@ -83,18 +83,31 @@ impl PreparedBatch {
 }
 
 impl PreparedWrite {
+    fn new(mut write: Write, tables: &Tables) -> Result<Self> {
+        if let Write::Insert { keys, .. } | Write::Update { keys, .. } = &mut write {
+            for (_, key) in keys {
+                if let Key::List(items) = key {
+                    *key = Key::Text(serde_json::Value::from(std::mem::take(items)).to_string());
+                }
+            }
+        }
+        Ok(Self { table: Arc::clone(tables.get(write.collection())?), write })
+    }
+
     /// Runs the write's statement, and returns the number of documents that it changed.
     fn execute(&self, connection: &Connection) -> rusqlite::Result<usize> {
         let (table, id) = (&*self.table, self.write.id());
         let id = ValueRef::Blob(id.as_bytes());
         let revision = |rev: &u64| ValueRef::Integer(clamp(*rev));
         let mut values = Vec::with_capacity(table.collection.fields.len() + 3);
+        let mut changed_lists = Vec::new();
         let update;
         let sql = match &self.write {
             Write::Insert { body, keys, or_ignore, .. } => {
                 values.push(id);
                 values.extend(table.collection.fields.iter().map(|(field, _)| value_of(keys, field)));
                 values.push(body.as_str().into());
+                changed_lists.extend(table.lists.iter().filter(|list| key_of(keys, list.field).is_some()));
                 if *or_ignore { &table.insert_or_ignore } else { &table.insert }
             }
             Write::Update { rev, body, keys, .. } => {
@@ -110,16 +123,29 @@ impl PreparedWrite {
                     }
                 }
                 values.extend([body.as_str().into(), ValueRef::Integer(stored.get(0)?)]);
+                for list in table.lists.iter().filter(|list| changed.contains(&list.field)) {
+                    list.remove(connection, id, revision(rev))?;
+                    changed_lists.push(list);
+                }
                 update = table.update(&changed);
                 &update
             }
             Write::Delete { rev, .. } => {
                 values.push(id);
                 values.extend(rev.as_ref().map(revision));
+                for list in &table.lists {
+                    list.remove(connection, id, rev.as_ref().map_or(ValueRef::Null, revision))?;
+                }
                 if rev.is_some() { &table.delete_at } else { &table.delete }
             }
         };
-        connection.prepare_cached(sql)?.execute(params_from_iter(values.into_iter().map(ToSqlOutput::Borrowed)))
+        let values = params_from_iter(values.into_iter().map(ToSqlOutput::Borrowed));
+        let changed = connection.prepare_cached(sql)?.execute(values);
+        // After a rejected update, this restores the former items.
+        if changed.as_ref().err().is_none_or(is_duplicate) {
+            changed_lists.into_iter().try_for_each(|list| list.add(connection, id))?;
+        }
+        changed
     }
 
     /// Returns the result of the statement, given the number of documents that it changed.
@@ -183,6 +209,6 @@ fn value_of<'k>(keys: &'k Keys, field: &str) -> ValueRef<'k> {
     match key_of(keys, field) {
         Some(Key::Text(text)) => text.as_str().into(),
         Some(Key::Int(number)) => ValueRef::Integer(*number),
-        None => ValueRef::Null,
+        Some(Key::List(_)) | None => ValueRef::Null,
     }
 }

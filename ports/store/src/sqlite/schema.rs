@@ -66,6 +66,7 @@ fn create_tables(connection: &Connection, tables: &Tables) -> Result<()> {
         } else {
             run(connection, &table.create())?;
         }
+        table.lists.iter().try_for_each(|list| run(connection, &list.create))?;
         let mut wanted = HashSet::new();
         for (name, sql) in table.indexes() {
             if !indexed.contains(&name) {

@@ -89,8 +89,18 @@ pub(super) fn histogram(table: &Table, query: &Query, histogram: &Histogram) -> 
 /// Adds a `SELECT` up to its last condition.
 pub(super) fn push_matches(select: &mut Statement, what: &str, table: &Table, query: &Query) {
     let Collection { name, .. } = table.collection;
+    let has_ids = query.conds.iter().any(|cond| matches!(cond, Condition::IdIn(_) | Condition::IdRange(..)));
+    for leading in query.conds.iter().filter(|_| !has_ids) {
+        if let Condition::Has(field, item) = leading
+            && let Some(list) = table.lists.iter().find(|list| list.field == *field)
+        {
+            select.push(format_args!("{what} FROM {} WHERE item = ", list.join)).push_bind(item.clone());
+            query.conds.iter().filter(|cond| *cond != leading).for_each(|cond| push_condition(select, cond, "k_"));
+            return;
+        }
+    }
     select.push(format_args!("{what} FROM {name}"));
-    if query.conds.iter().any(|cond| matches!(cond, Condition::IdIn(_) | Condition::IdRange(..))) {
+    if has_ids {
         // Without statistics, SQLite assumes that fewer documents have a certain value than there are ids in the list.
         select.push(format_args!(" INDEXED BY sqlite_autoindex_{name}_1"));
     }
@@ -165,6 +175,7 @@ pub(super) fn push_condition(select: &mut Statement, cond: &Condition, start: &s
             let value = |key: &Key| match key {
                 Key::Text(text) => Value::from(text.as_str()),
                 Key::Int(number) => Value::from(*number),
+                Key::List(items) => Value::from(items.as_slice()),
             };
             let keys: Value = keys.iter().map(value).collect();
             select.push(format_args!(" AND {start}{field} IN (SELECT value FROM json_each("));
@@ -176,6 +187,10 @@ pub(super) fn push_condition(select: &mut Statement, cond: &Condition, start: &s
             if let Some(end) = prefix_upper_bound(prefix) {
                 select.push(format_args!(" AND {start}{field} < ")).push_bind(end);
             }
+        }
+        Condition::Has(field, item) => {
+            select.push(" AND ").push_bind(item.clone());
+            select.push(format_args!(" IN (SELECT value FROM json_each(k_{field}))"));
         }
         Condition::Absent(field) => {
             select.push(format_args!(" AND {start}{field} IS NULL"));
@@ -214,6 +229,7 @@ fn push_comparison(select: &mut Statement, start: &str, field: &str, operator: &
     match key {
         Key::Text(text) => select.push_bind(text.clone()),
         Key::Int(number) => select.push_bind(*number),
+        Key::List(items) => select.push_bind(Value::from(items.as_slice()).to_string()),
     };
 }
 
@@ -287,6 +303,24 @@ mod tests {
         for plan in [plan(&connection, page), plan(&connection, count(table, &list, 100))] {
             let uses = |field| plan.contains(&format!("COVERING INDEX i_executions__{field}"));
             assert!(uses("user") && uses("action") && !plan.contains("SCAN executions"), "{plan}");
+        }
+    }
+
+    #[test]
+    fn executions_on_a_host_are_read_from_its_index() {
+        let (tables, connection) = executions();
+        let table = tables.get(Execution::COLLECTION).unwrap();
+        let visible = Condition::any(["user", "action"].map(|field| vec![Condition::among(field, ["a", "b"])]));
+        for conds in [Vec::new(), vec![Condition::Eq("status", "failed".into())], visible] {
+            let list = Query { conds, ..Query::all() }.and(Condition::Has("host", "db1".into()));
+            let page = list.clone().order(Order::Desc("start_timestamp")).order(Order::Asc("action")).limit(50);
+            for plan in [documents(table, &page), count(table, &list, 100)].map(|select| plan(&connection, select)) {
+                assert!(
+                    plan.contains("SEARCH l_executions__host__start_timestamp USING PRIMARY KEY (item=?"),
+                    "{plan}"
+                );
+                assert!(!plan.contains("SCAN executions") && !plan.contains("B-TREE FOR ORDER BY"), "{plan}");
+            }
         }
     }
 

@@ -8,8 +8,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use model::resource::{Index, Keys};
 use model::{Collection, KeyKind};
 
+use super::list_index::ListIndex;
 use crate::batch::WriteOutcome;
 use crate::error::{Result, StoreError};
+use crate::keys::is_list;
 
 #[derive(Debug)]
 pub(super) struct Table {
@@ -23,6 +25,7 @@ pub(super) struct Table {
     pub(super) delete_at: String,
     /// Fields whose values an update can change.
     pub(super) changing: Vec<&'static str>,
+    pub(super) lists: Vec<ListIndex>,
     leading: Vec<LeadingField>,
     /// Number of documents, updated by the writer: counting them scans an index, which long lists would do for each
     /// page. [`UNKNOWN_ROW_COUNT`] after a write with an unknown outcome.
@@ -61,7 +64,9 @@ impl Table {
         let marks = ", ?".repeat(collection.fields.len());
         let insert = format!("INSERT INTO {name} (id, rev{columns}, body) VALUES (?, 1{marks}, ?)");
         let selected: String = changing.iter().map(|field| format!(", k_{field}")).collect();
-        let finding = collection.indexes.iter().filter(|index| !index.only_values);
+        let (lists, plain): (Vec<&Index>, Vec<&Index>) =
+            collection.indexes.iter().partition(|index| is_list(collection, index.fields[0]));
+        let finding = plain.into_iter().filter(|index| !index.only_values);
         let leading: BTreeSet<&str> = finding.map(|index| index.fields[0]).collect();
         let leading = leading.into_iter().map(|name| LeadingField { name, ..LeadingField::default() });
         Self {
@@ -72,6 +77,7 @@ impl Table {
             delete: format!("DELETE FROM {name} WHERE id = ?"),
             delete_at: format!("DELETE FROM {name} WHERE id = ? AND rev = ?"),
             changing,
+            lists: lists.into_iter().map(|index| ListIndex::new(collection, index)).collect(),
             leading: leading.collect(),
             rows: AtomicU64::new(UNKNOWN_ROW_COUNT),
             changes: AtomicU64::new(0),
@@ -182,10 +188,10 @@ impl Table {
         format!("{prefix}_{}__{}", self.collection.name, [index.fields, index.covered].concat().join("__"))
     }
 
-    /// Returns the names and statements of the declared indexes.
+    /// Returns the names and statements of the declared indexes, except for those of lists.
     pub(super) fn indexes(&self) -> impl Iterator<Item = (String, String)> {
         let name = self.collection.name;
-        self.collection.indexes.iter().map(move |index| {
+        self.collection.indexes.iter().filter(|index| !is_list(self.collection, index.fields[0])).map(move |index| {
             let columns: Vec<String> = index.fields.iter().map(|field| format!("k_{field}")).collect();
             let kind = if index.unique { "UNIQUE INDEX" } else { "INDEX" };
             let index_name = self.index_name(index);
@@ -210,7 +216,7 @@ impl Table {
 
 /// Returns the definition of a field's column.
 pub(super) fn column(field: &str, kind: KeyKind) -> String {
-    format!("k_{field} {}", if kind == KeyKind::Text { "TEXT" } else { "INTEGER" })
+    format!("k_{field} {}", if kind == KeyKind::Int { "INTEGER" } else { "TEXT" })
 }
 
 #[derive(Debug)]

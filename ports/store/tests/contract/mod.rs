@@ -1,15 +1,16 @@
 //! Tests that every adapter of [`Store`] must pass.
 //!
 //! An adapter implements [`Factory`] and calls [`store_contract!`](crate::store_contract), which creates a test for
-//! each function of [`batches`], [`queries`], [`blobs`], [`concurrency`], [`random`] and [`round_trips`]. The suite
-//! accepts every behaviour that the port's documentation allows. [`random`] compares the store with [`Reference`], an
-//! implementation of the port in memory.
+//! each function of [`batches`], [`queries`], [`lists`], [`blobs`], [`concurrency`], [`random`] and [`round_trips`].
+//! The suite accepts every behaviour that the port's documentation allows. [`random`] compares the store with
+//! [`Reference`], an implementation of the port in memory.
 
 #![expect(clippy::unwrap_used, reason = "test code")]
 
 pub mod batches;
 pub mod blobs;
 pub mod concurrency;
+pub mod lists;
 pub mod queries;
 pub mod random;
 pub mod reference;
@@ -49,8 +50,16 @@ pub const DOCS: &Collection = &Collection {
         ("rank", KeyKind::Int),
         ("tag", KeyKind::Text),
         ("plain", KeyKind::Int),
+        ("born", KeyKind::Int),
+        ("labels", KeyKind::List),
     ],
-    indexes: &[unique(&["name"]), unique(&["group", "slot"]), index(&["rank"]), index(&["tag", "rank"]).sparse()],
+    indexes: &[
+        unique(&["name"]),
+        unique(&["group", "slot"]),
+        index(&["rank"]),
+        index(&["tag", "rank"]).sparse(),
+        index(&["labels", "born"]).sparse(),
+    ],
 };
 
 /// Documents without keys.
@@ -135,6 +144,7 @@ macro_rules! store_contract {
             every_condition, prefixes_are_literal, orders, sorting_with_absent_keys, paging, far_pages, counting,
             sizes_of_pages, distinct_values, histograms, long_lists, typed_access,
         ]);
+        $crate::store_contract!(@module $factory, lists: [items_follow_their_documents, items_combine_with_queries]);
         $crate::store_contract!(@module $factory, blobs: [
             blobs_come_back, large_blobs, repeating_is_harmless, deleting, concurrent_uploads, blobs_are_listed,
         ]);

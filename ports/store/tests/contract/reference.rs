@@ -151,6 +151,7 @@ fn holds(cond: &Condition, id: Id, entry: &Entry) -> bool {
         Condition::Prefix(field, prefix) => {
             is(field, &|other| matches!(other, Key::Text(text) if text.starts_with(prefix)))
         }
+        Condition::Has(field, item) => is(field, &|other| matches!(other, Key::List(items) if items.contains(item))),
         Condition::Absent(field) => !is(field, &|_| true),
         Condition::Present(field) => is(field, &|_| true),
         Condition::IdIn(ids) => ids.contains(&id),

@@ -146,6 +146,7 @@ impl Row {
             Condition::Ge(_, key) => value.is_some_and(|value| value >= key),
             Condition::NotLt(_, key) => value.is_none_or(|value| value >= key),
             Condition::Prefix(_, prefix) => matches!(value, Some(Key::Text(text)) if text.starts_with(prefix.as_str())),
+            Condition::Has(_, item) => matches!(value, Some(Key::List(items)) if items.contains(item)),
             Condition::Absent(_) => value.is_none(),
             Condition::Present(_) => value.is_some(),
             Condition::IdIn(ids) => ids.contains(&id),

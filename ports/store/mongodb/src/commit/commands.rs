@@ -59,7 +59,11 @@ impl<'a> Statement<'a> {
             return WRITE_FRAMING_BYTES;
         };
         let keys = keys.iter().map(|(field, key)| {
-            let value = if let Key::Text(text) = key { text.len() } else { 0 };
+            let value = match key {
+                Key::Text(text) => text.len(),
+                Key::Int(_) => 0,
+                Key::List(items) => items.iter().map(|item| item.len() + KEY_FRAMING_BYTES).sum(),
+            };
             field.len() + value + KEY_FRAMING_BYTES
         });
         WRITE_FRAMING_BYTES + body.len() + keys.sum::<usize>()
