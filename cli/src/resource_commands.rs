@@ -81,6 +81,7 @@ async fn list(context: &Context, resource: &Resource) -> Result<()> {
     let everything = context.everything() || (resource.name == "apikey" && context.matches.has("detail"));
     let usual: &[&str] = match context.matches.has("iftt") {
         true => &["ref", "trigger.ref", "action.ref", "enabled"],
+        false if context.matches.has("host") => execution::ON_HOST,
         false => resource.columns,
     };
     let mut columns = context.attributes().unwrap_or_else(|| usual.to_vec());
@@ -302,7 +303,9 @@ async fn delete(context: &Context, resource: &Resource) -> Result<()> {
     };
     let delete = resource.endpoints.delete.ok_or_else(|| read_only(resource))?;
     // it is fine if the resource was deleted in the meantime
-    if_found(context.client.send(delete(key(&document, id), &context.matches)).await)?;
+    if let Some(answer) = if_found(context.client.send(delete(key(&document, id), &context.matches)).await)? {
+        answer.warnings().iter().for_each(|warning| print_warning(warning));
+    }
     print_line(&format!("Resource with id \"{id}\" has been successfully deleted."));
     Ok(())
 }

@@ -15,6 +15,9 @@ pub const RUN: &[&str] =
 /// Attributes that `execution get` shows.
 pub const GET: &[&str] =
     &["id", "action.ref", "context.user", "parameters", "status", "start_timestamp", "end_timestamp", "log", "result"];
+/// Columns of the list of a host's executions.
+pub const ON_HOST: &[&str] =
+    &["id", "action.ref", "root_action", "context.user", "approved_by", "status", "start_timestamp"];
 /// Attributes that are shown of a workflow.
 pub const WORKFLOW: &[&str] =
     &["id", "action.ref", "parameters", "status", "start_timestamp", "end_timestamp", "log", "result"];

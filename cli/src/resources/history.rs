@@ -70,6 +70,7 @@ pub static EXECUTION: Resource = Resource {
             ListOption::value("--action", "List only executions of this action"),
             ListOption::value("--status", "Filter by status"),
             ListOption::value("--user", "Filter by user"),
+            ListOption::value("--host", "List what ran on this host, including tasks, and who approved it"),
             ListOption::value("--trigger_instance", "List only executions triggered by this trigger instance"),
             AFTER,
             BEFORE,
@@ -84,7 +85,8 @@ pub static EXECUTION: Resource = Resource {
                 trigger_instance: matches.text("trigger_instance"),
                 timestamp_gt: matches.text("timestamp-gt"),
                 timestamp_lt: matches.text("timestamp-lt"),
-                parent: (!matches.has("showall")).then(|| "null".to_owned()),
+                host: matches.text("host"),
+                parent: (!matches.has("showall") && !matches.has("host")).then(|| "null".to_owned()),
                 ..Default::default()
             };
             let (sort_asc, sort_desc) = sort_order(matches)?;

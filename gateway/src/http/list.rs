@@ -2,6 +2,7 @@
 
 use api::list::{ListQuery, PageQuery};
 use http::header::HeaderName;
+use model::execution::hosts::{host_key, host_name};
 use model::{Id, Key};
 use serde::Serialize;
 use store::{Condition, Order, Query as Find};
@@ -23,6 +24,8 @@ pub enum Filter {
     NotTexts(&'static str),
     /// None of a comma-separated list of texts and prefixes. For fields that every document has.
     NotPatterns(&'static str),
+    /// A host in a list of hosts.
+    Host(&'static str),
     /// `1`, `true`, `True`, `0`, `false` or `False`.
     Boolean(&'static str),
     /// Equal time, or within the range `a..b`.
@@ -155,6 +158,10 @@ impl Filter {
             Self::Texts(field) => vec![Condition::In(field, texts().map(Key::from).collect())],
             Self::NotTexts(field) => texts().map(|text| Condition::Ne(field, text.into())).collect(),
             Self::NotPatterns(field) => texts().map(|pattern| not_matching(field, pattern)).collect(),
+            Self::Host(field) => match host_name(value) {
+                Some(name) => vec![Condition::Has(field, host_key(name))],
+                None => return Err(ApiError::bad_request("\"host\" must be the name or address of one host.")),
+            },
             Self::Boolean(field) => match value {
                 "1" | "true" | "True" => vec![Condition::Eq(field, true.into())],
                 "0" | "false" | "False" => vec![Condition::Eq(field, false.into())],

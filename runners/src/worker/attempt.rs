@@ -352,7 +352,8 @@ async fn attempt(
         external_secrets: external.values(),
     };
     let value_of = |name: &str| run.parameters.runner.get(name).or_else(|| run.parameters.action.get(name));
-    run.record_hosts(executions::record::hosts::in_parameters(&plan, value_of)).await;
+    let hosts = executions::record::hosts::in_parameters(&plan, &secrets.lock(), value_of);
+    run.record_hosts(hosts).await;
     record_start(started);
     let ended = match &claimed.external {
         None => runner.run(&mut run).await,

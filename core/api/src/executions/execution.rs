@@ -41,6 +41,16 @@ pub struct Execution {
     pub delay: Option<u64>,
     /// The pool that runs it; absent for the default pool.
     pub pool: Option<String>,
+    /// The hosts on which it acts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
+    /// Set if it acts on more hosts than can be recorded.
+    pub hosts_truncated: Option<bool>,
+    /// The users who approved it: by a policy, earlier in a workflow above it, or in one of its own tasks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub approved_by: Vec<String>,
+    /// For a task with `hosts`: the ref of the outermost workflow.
+    pub root_action: Option<String>,
     /// The workflow execution of which this one is a task.
     pub parent: Option<Id>,
     pub workflow_execution: Option<Id>,

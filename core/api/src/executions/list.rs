@@ -27,6 +27,8 @@ pub struct ExecutionFilter {
     pub runner: Option<String>,
     /// Name of the runner pool.
     pub pool: Option<String>,
+    /// Name or address of a host on which the execution acts, in any case.
+    pub host: Option<String>,
     /// Name of the trigger.
     pub trigger: Option<String>,
     /// Name of the trigger type.

@@ -24,6 +24,18 @@ pub struct ExecutionRow {
     /// The pool that runs it; absent for the default pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<String>,
+    /// The first of the hosts on which it acts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
+    /// Set if it has more hosts than the row names.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_more_hosts: bool,
+    /// The users who approved it: by a policy, earlier in a workflow above it, or in one of its own tasks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub approved_by: Vec<String>,
+    /// For a task with `hosts`: the ref of the outermost workflow.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub root_action: Option<String>,
     pub parent: Option<Id>,
     pub task: Option<ExecutionTask>,
     /// Every status that the execution has had, oldest first.

@@ -143,7 +143,7 @@ pub static DEFINITION: LazyLock<Value> = LazyLock::new(|| {
     top["definitions"]["schema"] = nested;
     // In nested schemas, these two are unknown attributes, and may have any value.
     let name = json!({"type": "string", "minLength": 1});
-    top["properties"]["format"] = json!({"enum": ["date", "date-time", "textarea"]});
+    top["properties"]["format"] = json!({"enum": ["date", "date-time", "host", "textarea"]});
     top["properties"]["choices"] = json!({
         "type": "object", "properties": {"key": name, "action": name},
         "additionalProperties": false, "minProperties": 1, "maxProperties": 1,

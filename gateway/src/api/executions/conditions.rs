@@ -6,9 +6,10 @@ use store::Condition;
 use crate::http::{Filter, Result};
 
 /// Returns each filter with its value.
-pub fn filters(given: &ExecutionFilter) -> [(Filter, &Option<String>); 20] {
+pub fn filters(given: &ExecutionFilter) -> [(Filter, &Option<String>); 21] {
     [
         (Filter::Pattern("action"), &given.action),
+        (Filter::Host("host"), &given.host),
         (Filter::Text("liveaction"), &given.liveaction),
         (Filter::NotPatterns("action"), &given.not_action),
         (Filter::NotTexts("rule"), &given.not_rule),

@@ -15,6 +15,8 @@ use crate::http::{List, RequestContext, Response, Result, View};
 /// Number of parameters that are shown, and the maximum length of each in characters.
 const MAX_PARAMETERS: usize = 4;
 const MAX_VALUE_CHARS: usize = 80;
+/// Number of hosts that are shown.
+const MAX_HOSTS: usize = 20;
 /// Maximum size in bytes of a result that is read for its error: larger ones are stored apart from the execution.
 const MAX_RESULT_BYTES: u64 = 256 * 1024;
 /// Maximum length of an error or a question in characters.
@@ -65,6 +67,10 @@ fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {
         user: execution.user().unwrap_or_default().to_owned(),
         rule: shown.rule.as_deref().and_then(|rule| text(rule, "ref")),
         pool: execution.pool.unless_default().map(str::to_owned),
+        hosts: execution.hosts.iter().flat_map(|hosts| hosts.names()).take(MAX_HOSTS).cloned().collect(),
+        has_more_hosts: execution.hosts.as_ref().is_some_and(|hosts| hosts.names().len() > MAX_HOSTS),
+        approved_by: shown.approved_by.clone(),
+        root_action: shown.root_action.clone(),
         parent: execution.parent,
         task: task(execution),
         log: execution.log.clone(),

@@ -40,6 +40,10 @@ impl SecretTexts {
         self.0.is_empty()
     }
 
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(String::as_str)
+    }
+
     /// Returns `true` if a text is short enough to occur by chance.
     pub fn has_short(&self) -> bool {
         self.0.iter().any(|text| text.len() < MIN_SECRET_BYTES)

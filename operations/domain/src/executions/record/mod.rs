@@ -1,7 +1,8 @@
 //! The stored execution and its parts, which all stages read and change.
 
-pub(crate) mod ancestors;
+pub mod ancestors;
 pub mod files;
+pub mod hosts;
 pub mod results;
 pub mod secrets;
 pub mod unfinished;

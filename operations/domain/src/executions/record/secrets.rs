@@ -128,6 +128,7 @@ pub fn protect(
         }
     }
     if is_changed {
+        super::hosts::remove_secret(execution, &secrets.texts);
         execution.secrets = secrets.seal(services)?;
     }
     Ok(is_changed)

@@ -77,6 +77,10 @@ pub async fn execution_parts(
         result_size: Some(execution.result_size).filter(|size| *size > 0),
         delay: execution.delay.filter(|delay| *delay > 0),
         pool: execution.pool.unless_default().map(str::to_owned),
+        hosts: execution.hosts.iter().filter(|_| wants("hosts")).flat_map(|hosts| hosts.names()).cloned().collect(),
+        hosts_truncated: execution.hosts.as_ref().and_then(|hosts| hosts.is_truncated.then_some(true)),
+        approved_by: execution.approved_by.clone(),
+        root_action: execution.hosts.as_ref().and(execution.root_action.as_ref()).cloned(),
         parent: execution.parent,
         workflow_execution: execution.workflow_execution,
         task_execution: execution.task_execution,
@@ -166,7 +170,7 @@ pub async fn parameters_by_name(services: &Services, execution: &Execution) -> R
 }
 
 /// Returns what shows an execution's data: with its secrets if `show_secrets` is set or the node masks none.
-async fn mask_of<'a>(
+pub(super) async fn mask_of<'a>(
     services: &'a Services,
     execution: &'a Execution,
     show_secrets: bool,

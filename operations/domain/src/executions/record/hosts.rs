@@ -1,0 +1,112 @@
+//! Records the hosts on which executions act. Their names are stored in clear, so secret ones are left out.
+//!
+//! Admission records those that the parameters name, which costs no write. An attempt adds those that only it knows.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::execution::hosts::{Hosts, host_key, host_names};
+use model::schema::{item_schema, mask, property_schemas};
+use model::{Execution, Object, has_text};
+use serde_json::Value;
+
+use super::update::{require_attempt, update};
+use crate::secrets::declared::can_mark;
+use crate::secrets::external_secrets::Placeholder;
+use crate::secrets::masking::{Masker, SecretTexts};
+use crate::services::catalog::Plan;
+use crate::{Result, Services};
+
+/// Returns the texts that name hosts in the parameters, with masks for `secrets` and the values of secret parameters.
+pub fn in_parameters<'a>(
+    plan: &Plan,
+    secrets: &SecretTexts,
+    value_of: impl Fn(&str) -> Option<&'a Value>,
+) -> Vec<String> {
+    let mut texts = Vec::new();
+    for (name, schema) in &plan.host_parameters {
+        if let Some(value) = value_of(name) {
+            collect(schema, &mask(schema, value), &mut texts);
+        }
+    }
+    if texts.is_empty() {
+        return texts;
+    }
+    let mut secrets = secrets.clone();
+    for (name, schema) in plan.parameters.iter().filter(|(_, schema)| can_mark(schema)) {
+        if let Some(value) = value_of(name) {
+            secrets.add_hidden(&mask(schema, value), value);
+        }
+    }
+    let masker = Masker::new(&secrets);
+    texts.iter().map(|text| masker.mask_text(text)).collect()
+}
+
+fn collect(schema: &Value, value: &Value, texts: &mut Vec<String>) {
+    let is_host = schema["format"] == "host";
+    match value {
+        Value::String(text) if is_host => texts.push(text.clone()),
+        Value::Array(items) => {
+            for (index, item) in items.iter().enumerate() {
+                if let Some(schema) = is_host.then_some(schema).or_else(|| item_schema(schema, index)) {
+                    collect(schema, item, texts);
+                }
+            }
+        }
+        Value::Object(fields) => {
+            for (name, field) in fields {
+                property_schemas(schema, name).into_iter().for_each(|schema| collect(schema, field, texts));
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Returns the hosts in a request's rendered parameters, and in the constant defaults of the others.
+pub(crate) fn in_request(
+    plan: &Plan,
+    parameters: &Object,
+    secrets: &SecretTexts,
+    placeholders: &[Placeholder],
+) -> Option<Arc<Hosts>> {
+    let is_constant = |default: &&Value| !has_text(default, &|text| text.contains('{'));
+    let value_of =
+        |name: &str| parameters.get(name).or_else(|| plan.parameters.get(name)?.get("default").filter(is_constant));
+    if plan.host_parameters.is_empty() {
+        return None;
+    }
+    let mut secrets = secrets.clone();
+    placeholders.iter().flat_map(Placeholder::texts).for_each(|text| secrets.add(text));
+    extended(None, &in_parameters(plan, &secrets, value_of), &secrets)
+}
+
+/// Adds the hosts in `texts` to the execution of an attempt. Writes only if some are new.
+pub async fn record(services: &Services, claimed: &Execution, texts: &[String], secrets: &SecretTexts) -> Result<()> {
+    if extended(claimed.hosts.as_deref(), texts, secrets) == claimed.hosts {
+        return Ok(());
+    }
+    let added = update(services, claimed.id, |execution, _| {
+        require_attempt(execution, claimed)?;
+        let known = execution.hosts.take();
+        execution.hosts = extended(known.as_deref(), texts, secrets);
+        Ok(execution.hosts != known)
+    });
+    added.await.map(drop)
+}
+
+/// Removes the hosts that have turned out to be secret.
+pub(super) fn remove_secret(execution: &mut Execution, secrets: &SecretTexts) {
+    execution.hosts = execution.hosts.take().and_then(|known| extended(Some(&known), &[], secrets));
+}
+
+/// Returns the known hosts and those in `texts`, without any that contains a secret or is listed in one.
+fn extended(known: Option<&Hosts>, texts: &[String], secrets: &SecretTexts) -> Option<Arc<Hosts>> {
+    let masker = Masker::new(secrets);
+    // A name with a mask is no host. Masking comes first, because a secret may span several items.
+    let masked = Vec::from_iter(texts.iter().map(|text| masker.mask_text(text)));
+    let mut hosts = known.cloned().unwrap_or_default();
+    hosts.add(masked.iter().flat_map(|text| host_names(text)));
+    let listed: BTreeSet<String> = secrets.iter().flat_map(host_names).map(host_key).collect();
+    hosts.retain(|name| masker.mask_text(name) == name && !listed.contains(&host_key(name)));
+    (!hosts.names().is_empty()).then(|| Arc::new(hosts))
+}
