@@ -257,3 +257,39 @@ it("runs again what matches, on a phone", async () => {
   expect(faults).toEqual([]);
   await context.close();
 });
+
+it("shows what runs on a host, and who approved it", async () => {
+  const parameters = { on: { type: "string", format: "host" } };
+  await call(api, "POST", "/actions", { name: "patch", runner_type: "noop", parameters });
+  const tasks = {
+    check: { action: "default.patch", input: { on: "db1" }, next: [{ do: "gate" }] },
+    gate: {
+      action: "core.approve",
+      input: { title: "Patch?", allow_requester: true },
+      next: [{ do: "apply" }],
+    },
+    apply: { action: "default.patch", input: { on: "db1,db2" } },
+  };
+  const file = { file_path: "workflows/patching.yaml", content: JSON.stringify({ version: 1, tasks }) };
+  const workflow = { name: "patching", runner_type: "orquesta", entry_point: file.file_path };
+  await call(api, "POST", "/actions", { ...workflow, data_files: [file] });
+  await start(api, "default.patching", {});
+  const inquiries = () => call<{ id: string }[]>(api, "GET", "/inquiries");
+  await expect.poll(inquiries, { timeout: TIMEOUT }).toHaveLength(1);
+
+  const { context, page, faults } = await visit(browser, "/executions", signedIn);
+  await filterField(page).fill("host:db1");
+  await page.keyboard.press("Enter");
+  const approvers = () => page.locator("td.approvers").allTextContents();
+  await expect.poll(approvers, { timeout: TIMEOUT }).toEqual([""]);
+  await call(api, "POST", `/inquiries/${(await inquiries())[0]?.id}/approve`, {});
+  await expect.poll(approvers, { timeout: TIMEOUT }).toEqual(["st2admin", ""]);
+  await picture(page, "host-history");
+  await page.getByRole("link", { name: "default.patch", exact: true }).first().click();
+  await page.getByText("Approved by st2admin").waitFor();
+  await picture(page, "host-links");
+  await page.getByRole("link", { name: "db2", exact: true }).click();
+  await expect.poll(approvers, { timeout: TIMEOUT }).toEqual(["st2admin"]);
+  expect(faults).toEqual([]);
+  await context.close();
+});

@@ -24,6 +24,12 @@ export interface Row {
   rule: string | null;
   /** Absent for the default pool. */
   pool?: string | undefined;
+  /** The first of the hosts on which it acts. */
+  hosts?: string[] | undefined;
+  hasMoreHosts?: boolean | undefined;
+  approvedBy?: string[] | undefined;
+  /** For a task with hosts: the outermost workflow. */
+  rootAction?: string | undefined;
   parent: string | null;
   /** Place in the parent workflow. */
   task: Task | null;
@@ -56,6 +62,8 @@ export interface Filter {
   rule?: string | undefined;
   trigger?: string | undefined;
   pool?: string | undefined;
+  /** Implies `tasks`. */
+  host?: string | undefined;
   /** Only executions that this one started; without it those that no other started, unless `tasks` is set. */
   parent?: string | undefined;
   tasks?: boolean | undefined;
@@ -93,6 +101,10 @@ export function rowOf(body: api.ExecutionEntry): Row {
     user: body.user,
     rule: body.rule,
     pool: body.pool ?? undefined,
+    hosts: body.hosts,
+    hasMoreHosts: body.has_more_hosts,
+    approvedBy: body.approved_by,
+    rootAction: body.root_action ?? undefined,
     parent: body.parent,
     task: task && { name: task.name ?? "", instance: task.instance ?? body.id, item: task.item },
     phases: body.log.map(entry => ({ status: entry.status, at: Date.parse(entry.timestamp) })),
@@ -124,8 +136,9 @@ export function conditionsOf(filter: Omit<Filter, "text" | "over">): Conditions 
     ...conditions,
     id: filter.id && (filter.id.length < ID_LENGTH ? `${filter.id}*` : filter.id),
     pool: filter.pool,
+    host: filter.host,
     status: filter.status?.join(",") || undefined,
-    parent: filter.parent ?? (filter.tasks || filter.id ? undefined : "null"),
+    parent: filter.parent ?? (filter.tasks || filter.id || filter.host ? undefined : "null"),
     timestamp_gt: time(filter.after),
     timestamp_lt: time(filter.before),
   };

@@ -187,6 +187,7 @@ export function ExecutionsPage(): ReactNode {
               rows={isSameList ? drawn.rows : rows}
               total={total}
               sort={search.sort}
+              showsApprovers={search.host !== undefined}
               selected={chosen}
               onSelect={setSelected}
               areAllSelected={isEverything}

@@ -83,7 +83,8 @@ export const FilterBar = memo(function FilterBar({ search, histogram }: Props): 
       <label className="with-tasks">
         <input
           type="checkbox"
-          checked={search.tasks === "yes"}
+          checked={search.tasks === "yes" || search.host !== undefined}
+          disabled={search.host !== undefined}
           onChange={event => set({ tasks: event.target.checked ? "yes" : undefined } as Partial<ListSearch>)}
         />
         Include tasks
@@ -212,12 +213,12 @@ function Conditions({
       <input
         ref={input}
         role="combobox"
-        aria-label="Filter by action, user, rule or trigger, or go to an ID"
+        aria-label="Filter by action, user, rule, trigger or host, or go to an ID"
         aria-expanded={suggestions.length > 0}
         aria-controls={id}
         aria-autocomplete="list"
         aria-activedescendant={suggestions[active] && `${id}-${active}`}
-        placeholder={chosen.length === 0 ? "Action, user, rule, trigger or ID" : ""}
+        placeholder={chosen.length === 0 ? "Action, user, rule, trigger, host or ID" : ""}
         value={typed}
         onChange={event => {
           setTyped(event.target.value);

@@ -20,6 +20,7 @@ import { WaitReason } from "./WaitReason.tsx";
 interface CellsProps {
   row: Row;
   columns: Column[];
+  showsApprovers: boolean;
   isSelected: boolean;
   onToggle: (id: string, isRange: boolean) => void;
   onOpen: (event: MouseEvent, id: string) => void;
@@ -61,7 +62,8 @@ export function Line({ index, isPreviewed, measure, ...cells }: LineProps): Reac
 
 /** They don't change when the row gets another place, as all do when a new one comes in at the top. */
 const Cells = memo(function Cells(props: CellsProps & { isUsed: boolean }): ReactNode {
-  const { row, columns, isSelected, isUsed, onToggle, onOpen } = props;
+  const { row, columns, showsApprovers, isSelected, isUsed, onToggle, onOpen } = props;
+  const approvers = row.approvedBy?.join(", ");
   // The parameters also get the next column if it would stay empty.
   const isWide =
     columns[0]?.name === "error" && !row.error && !["waiting", "asking"].includes(groupOf(row.status));
@@ -90,12 +92,19 @@ const Cells = memo(function Cells(props: CellsProps & { isUsed: boolean }): Reac
         </Link>
         {isUsed && <CellFilter field="action" value={row.action} />}
         {canHideRejection(row) && <RejectionMark row={row} />}
-        {row.task && <small>{row.task.name} </small>}
+        {row.task && (
+          <small>{row.rootAction ? `${row.task.name} in ${row.rootAction}` : row.task.name} </small>
+        )}
         <span title={row.about}>{row.about}</span>
       </td>
       {columns.slice(isWide ? 1 : 0).map(({ name }) => (
         <Cell key={name} name={name} row={row} isUsed={isUsed} />
       ))}
+      {showsApprovers && (
+        <td className="approvers" title={approvers}>
+          {approvers}
+        </td>
+      )}
     </>
   );
 });

@@ -39,7 +39,7 @@ export function waysOut(search: ListSearch): Omit<Way, "count">[] {
     const { [field]: value, ...rest } = search;
     return { name: `Remove filter “${names[field]}: ${value}”`, search: rest };
   });
-  if (!search.tasks && !search.parent && !search.id) {
+  if (!search.tasks && !search.parent && !search.id && !search.host) {
     ways.push({ name: "Include tasks", search: { ...search, tasks: "yes" } });
   }
   return ways;

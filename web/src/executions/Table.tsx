@@ -25,6 +25,7 @@ interface Props {
   /** Number of rows on the server; `null` if it isn't known. */
   total: number | null;
   sort: ListSearch["sort"];
+  showsApprovers: boolean;
   scroller: RefObject<HTMLDivElement | null>;
   selected: ReadonlySet<string>;
   onSelect: (selected: ReadonlySet<string>) => void;
@@ -49,7 +50,7 @@ let opened: string | null = null;
 /** Renders only the rows in view: the list may have a hundred thousand. With the same properties, it doesn't change. */
 export const Table = memo(function Table(props: Props): ReactNode {
   const { rows, total, sort, scroller, selected, onSelect, areAllSelected, onToggleAll } = props;
-  const { onScroll, previewed, onPreview } = props;
+  const { onScroll, previewed, onPreview, showsApprovers } = props;
   const virtual = useVirtualizer({
     count: rows.length,
     getScrollElement: () => scroller.current,
@@ -148,6 +149,7 @@ export const Table = memo(function Table(props: Props): ReactNode {
           {columns.map(column => (
             <Heading key={column.name} column={column} sort={sort} />
           ))}
+          {showsApprovers && <th className="approvers">Approved by</th>}
         </tr>
       </thead>
       <tbody ref={body}>
@@ -160,6 +162,7 @@ export const Table = memo(function Table(props: Props): ReactNode {
                 key={keys[place]}
                 row={row}
                 columns={columns}
+                showsApprovers={showsApprovers}
                 index={item.index}
                 isSelected={selected.has(row.id)}
                 onToggle={toggle}

@@ -8,6 +8,7 @@ const OPTIONS: Partial<Record<keyof ListSearch, string>> = {
   status: "--status",
   action: "--action",
   user: "--user",
+  host: "--host",
   trigger: "--trigger-type",
 };
 

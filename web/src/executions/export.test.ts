@@ -20,9 +20,9 @@ const ROW: Row = {
 
 it("writes CSV that spreadsheets read as text", () => {
   const [names, line, end] = textOf([ROW], "csv", true).split("\r\n");
-  expect(names).toBe("id,status,action,about,error,started,ended,seconds,user,rule,parent");
+  expect(names).toBe("id,status,action,about,error,started,ended,seconds,user,rule,parent,approved_by");
   expect(line).toBe(
-    `${ROW.id},failed,core.local,"say ""hi"", twice",'=1+1,1970-01-01T00:00:00.000Z,1970-01-01T00:00:01.500Z,1.5,ana,,`,
+    `${ROW.id},failed,core.local,"say ""hi"", twice",'=1+1,1970-01-01T00:00:00.000Z,1970-01-01T00:00:01.500Z,1.5,ana,,,`,
   );
   expect(end).toBe("");
   expect(textOf([ROW], "csv", false).startsWith(ROW.id)).toBe(true);

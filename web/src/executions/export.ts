@@ -20,6 +20,7 @@ function valuesOf(row: Row): Record<string, string | number | null> {
     user: row.user,
     rule: row.rule,
     parent: row.parent,
+    approved_by: row.approvedBy?.join(", ") ?? null,
   };
 }
 

@@ -98,6 +98,8 @@ it("knows which events belong to a list", () => {
   ];
   expect(others.filter(fits)).toEqual([]);
   expect(matches({}, { ...ROW, parent: ROW.id })).toBe(false);
+  expect(matches({ host: "db1" }, { ...ROW, parent: ROW.id, hosts: ["DB1"] })).toBe(true);
+  expect(matches({ host: "db1" }, { ...ROW, hosts: ["db10"] })).toBe(false);
   expect(matches({ tasks: true }, { ...ROW, parent: ROW.id })).toBe(true);
 });
 

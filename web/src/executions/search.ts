@@ -14,6 +14,7 @@ export interface ListSearch {
   rule?: string;
   trigger?: string;
   pool?: string;
+  host?: string;
   parent?: string;
   /** Text in parameters or error. */
   text?: string;
@@ -43,6 +44,7 @@ export const FIELDS = {
   rule: "Rule",
   trigger: "Trigger",
   pool: "Pool",
+  host: "Host",
   parent: "Parent",
   text: "Contains",
   over: "Longer than",
@@ -117,6 +119,7 @@ export function toFilter(search: ListSearch, now: number): Filter {
     rule: search.rule,
     trigger: search.trigger,
     pool: search.pool,
+    host: search.host,
     parent: search.parent,
     tasks: search.tasks === "yes",
     text: search.text,
@@ -181,7 +184,7 @@ export function otherRange({ since, until }: ListSearch, zone: string): string |
 export function matches(filter: Filter, row: Row): boolean {
   const fits = (wanted: string | undefined, is: (value: string) => boolean): boolean =>
     !wanted || (wanted.startsWith("!") ? !is(wanted.slice(1)) : is(wanted));
-  const withTasks = filter.tasks === true || filter.id !== undefined;
+  const withTasks = filter.tasks === true || filter.id !== undefined || filter.host !== undefined;
   return (
     !filter.longestFirst &&
     (!filter.id || row.id.startsWith(filter.id)) &&
@@ -192,6 +195,7 @@ export function matches(filter: Filter, row: Row): boolean {
     fits(filter.user, user => row.user === user) &&
     fits(filter.rule, rule => row.rule === rule || row.rule?.split(".")[1] === rule) &&
     (!filter.pool || filter.pool === (row.pool ?? DEFAULT_POOL)) &&
+    fits(filter.host?.toLowerCase(), host => (row.hosts ?? []).some(name => name.toLowerCase() === host)) &&
     // Events don't name the trigger's type.
     !filter.trigger &&
     (filter.parent ? row.parent === filter.parent : withTasks || row.parent === null) &&

@@ -9,6 +9,7 @@ it("finds values of any field, those that begin with the text first", () => {
     { field: "action", value: "core.local" },
     { field: "action", value: "packs.load" },
     { field: "text", value: "lo" },
+    { field: "host", value: "lo" },
   ]);
 });
 
@@ -18,7 +19,10 @@ it("takes a field's name, and then any value", () => {
     { field: "user", value: "a" },
   ]);
   expect(suggest("acme.*", VALUES)[0]).toEqual({ field: "action", value: "acme.*" });
-  expect(suggest("nothing", VALUES)).toEqual([{ field: "text", value: "nothing" }]);
+  expect(suggest("nothing", VALUES)).toEqual([
+    { field: "text", value: "nothing" },
+    { field: "host", value: "nothing" },
+  ]);
   expect(suggest("> 5m", VALUES)).toEqual([{ field: "over", value: "5m" }]);
   expect(suggest("6553f100", VALUES)[0]).toEqual({ field: "id", value: "6553f100" });
 });

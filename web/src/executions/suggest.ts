@@ -9,6 +9,7 @@ export interface Suggestion {
 export type Values = Partial<Record<Field, string[]>>;
 
 const MAX_SUGGESTIONS = 12;
+const HOST = /^[\w.:-]+$/;
 
 /** Splits `action:core` into field and text; without a known field, the text may be any value. */
 export function parseTyped(typed: string): { field: Field | null; text: string } {
@@ -59,8 +60,9 @@ export function suggest(typed: string, values: Values): Suggestion[] {
   const isNew = text !== "" && !suggestions.some(known => known.value === text);
   // The server also knows values that aren't listed, and actions of a whole pack.
   if (isNew && (field || text.includes("*"))) suggestions.push({ field: field ?? "action", value: text });
-  // Searching in texts takes longer, so it comes last.
+  // Searching in texts takes longer, so it follows the known values.
   if (text !== "" && !field) suggestions.push({ field: "text", value: text });
+  if (!field && HOST.test(text)) suggestions.push({ field: "host", value: text });
   if (!field && ID_START.test(text)) suggestions.unshift({ field: "id", value: text });
   const span = spanOf(text);
   return span ? [{ field: "over", value: span }] : suggestions;

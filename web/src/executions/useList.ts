@@ -104,15 +104,20 @@ export function useList(search: ListSearch, isPaused: boolean, canMove: () => bo
   const onMessage = useCallback(
     (message: Message) => {
       if (isPaused || isRefused) return;
+      const catchUpSoon = (): void => {
+        if (isReading()) hasLost.current = true;
+        else void readAgain();
+      };
       if (message.kind === "rows") {
         if (isReading()) missed.current.push(...message.rows);
         showChanges(message.rows);
+        // Only the server knows whether the host is among those that a row leaves out.
+        if (search.host && message.rows.some(row => row.hasMoreHosts)) catchUpSoon();
       } else if (message.kind === "lost") {
-        if (isReading()) hasLost.current = true;
-        else void readAgain();
+        catchUpSoon();
       }
     },
-    [isPaused, isReading, isRefused, readAgain, showChanges],
+    [isPaused, isReading, isRefused, readAgain, search.host, showChanges],
   );
   useLive(onMessage);
   useEffect(() => {
