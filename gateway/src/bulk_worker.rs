@@ -6,8 +6,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use domain::executions::control::steering;
-use domain::executions::{self, CancelOutcome, Requester, Rerun, RerunOptions};
+use domain::executions::{self, Change, Control, ControlOutcome, Requester, Rerun, RerunOptions};
 use domain::storage::lease::{Lease, LeaseTerms};
 use domain::{DomainError, Missing, Services};
 use futures::future::join_all;
@@ -117,27 +116,15 @@ async fn change(services: &Services, operation: &BulkOperation, id: Id) -> Resul
 }
 
 async fn try_change(services: &Services, operation: &BulkOperation, id: Id) -> Result<(), DomainError> {
-    let user = &operation.user;
-    if !services.rbac.teams().await?.is_empty()
-        && let Some(execution) = services.store.read::<Execution>(id).await?
-    {
-        match operation.change {
-            BulkChange::Cancel => steering::require_cancel(services, user, &execution).await?,
-            BulkChange::Pause | BulkChange::Resume => steering::require_steer(services, user, &execution).await?,
-            BulkChange::Rerun => {}
-        }
-    }
-    match operation.change {
-        BulkChange::Cancel => cancel_one(services, id, user).await,
-        BulkChange::Pause => executions::pause(services, id, user).await,
-        BulkChange::Resume => executions::resume(services, id, user).await,
-        BulkChange::Rerun => Box::pin(rerun(services, operation, id)).await,
-    }
-}
-
-async fn cancel_one(services: &Services, id: Id, user: &str) -> Result<(), DomainError> {
-    match executions::cancel(services, id, None, user).await? {
-        CancelOutcome::Refused(execution) if execution.status != Status::Canceling => {
+    let change = match operation.change {
+        BulkChange::Cancel => Change::Cancel,
+        BulkChange::Pause => Change::Pause,
+        BulkChange::Resume => Change::Resume,
+        BulkChange::Rerun => return Box::pin(rerun(services, operation, id)).await,
+    };
+    let request = Control { requester: Requester::Route, user: &operation.user, execution: id, expected: None, change };
+    match executions::control(services, request).await? {
+        ControlOutcome::Refused(execution) if execution.status != Status::Canceling => {
             Err(DomainError::Invalid(cancel_fault(&execution)))
         }
         _ => Ok(()),

@@ -145,8 +145,8 @@ mod tests {
                 RouteAccess::Login => drop(unguarded.insert(shown)),
                 RouteAccess::Admin | RouteAccess::Maintainer | RouteAccess::CheckedByHandler(_) => {}
                 RouteAccess::Permission(permission) => {
-                    let is_found =
-                        route.pattern.contains('{') && IN_PATHS.split(' ').any(|name| name == permission.kind());
+                    let is_found = route.pattern.contains('{')
+                        && IN_PATHS.split(' ').any(|name| name == permission.kind().as_str());
                     assert!(permission.is_global() || is_found, "{shown}: nothing names the resource of {permission}");
                 }
             }

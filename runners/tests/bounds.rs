@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use crate::common::Bed;
 use domain::Settings;
-use domain::executions::cancel;
 use model::Status;
 use runners::RunnerOptions;
 use runners::process::{CgroupParent, GroupLimits, SystemUser};
 use serde_json::json;
 use test_support::is_alive;
+use test_support::services::cancel;
 
 /// A user that exists on every machine.
 const USER: &str = "nobody";
@@ -202,7 +202,7 @@ async fn process_of_other_user_is_stopped() {
     let cmd = format!("trap '' TERM; echo $$ > {}; sleep 600; sleep 600", file.display());
     let requested = bed.request("core.local", json!({"cmd": cmd})).await;
     let pid = written(&file).await;
-    cancel(&bed.services, requested.id, None, "ana").await.unwrap();
+    cancel(&bed.services, requested.id, "ana").await.unwrap();
     assert_eq!(bed.completed(requested.id).await.status, Status::Canceled);
     gone(&pid).await;
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
-use domain::executions::{self, Call, Task, request};
+use domain::executions::{self, Call, Change, Control, Task, request};
 use model::{Execution, Id, Object, Resource, Status};
 use parking_lot::Mutex;
 use serde_json::json;
@@ -135,7 +135,7 @@ async fn a_task_below_a_pause_is_held() {
     let action = bed.add_sequence("flow", "core.noop", &json!({}), 1).await;
     let id = bed.request(&action, json!({})).await.id;
     let workflow = bed.wait(id, "has begun", |workflow| workflow.attempt == 1 && workflow.claim.is_none()).await;
-    executions::pause(&bed.services, id, "ana").await.unwrap();
+    executions::control(&bed.services, Control::by_system("ana", id, Change::Pause)).await.unwrap();
     let task = Task::new(&workflow, Id::fresh(bed.services.now()), "core.noop", Object::new());
     let task = request(&bed.services, Task { workflow_execution: Some(workflow.workflow_id()), ..task }).await.unwrap();
     assert_eq!(bed.wait(task.id, "is held", |task| task.is_held).await.attempt, 0);
@@ -149,8 +149,7 @@ async fn a_forced_cancellation_reaches_a_task_that_is_being_stored() {
     let workflow = bed.request(&action, json!({})).await.id;
     let (task, is_forwarded) = (task.await.unwrap(), AtomicBool::new(false));
     let cancel = async {
-        let mode = model::execution::CancelMode::Forced;
-        executions::control::cancel::cancel_with_mode(&bed.services, workflow, None, "ana", mode).await.unwrap();
+        executions::control(&bed.services, Control::by_system("ana", workflow, Change::ForceCancel)).await.unwrap();
         is_forwarded.store(true, Ordering::SeqCst);
     };
     let release = async {

@@ -10,6 +10,7 @@ mod costs;
 mod direct_starts;
 mod golden;
 mod http;
+mod late_results;
 mod old_kernels;
 mod outside_system;
 mod own_runner;

@@ -4,11 +4,11 @@ use std::io;
 use std::time::Duration;
 
 use domain::Settings;
-use domain::executions::cancel;
 use libc::{BPF_ABS, BPF_JEQ, BPF_JGE, BPF_JMP, BPF_K, BPF_LD, BPF_RET, BPF_W, EINVAL, ENOSYS, EPERM, sock_filter};
 use model::Status;
 use rustix::process::{PidfdFlags, getpid, pidfd_open};
 use serde_json::json;
+use test_support::services::cancel;
 
 use crate::common::Bed;
 
@@ -103,7 +103,7 @@ async fn check_shell_actions() {
         }
     };
     tokio::time::timeout(Duration::from_secs(20), is_ready).await.unwrap();
-    cancel(&bed.services, requested.id, None, "ana").await.unwrap();
+    cancel(&bed.services, requested.id, "ana").await.unwrap();
     assert_eq!(bed.completed(requested.id).await.status, Status::Canceled);
 }
 

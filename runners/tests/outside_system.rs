@@ -7,10 +7,11 @@ use std::time::{Duration, Instant};
 
 use crate::common::Bed;
 use domain::Settings;
-use domain::executions::{cancel, enqueue_for_run, update};
+use domain::executions::{enqueue_for_run, update};
 use model::{Execution, Id, Session, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use test_support::services::cancel;
 
 const ID: &str = "4d1c1a5a-6a0c-4c3c-9d5e-0f3c5a3b6e11";
 
@@ -128,7 +129,7 @@ async fn canceled_execution_cancels_the_workflow_on_the_server() {
     let bed = bed(&server.start()).await;
     let id = bed.request("test.deploy", json!({"endless": true})).await.id;
     bed.wait(id, "is left to the server", |execution| execution.external.is_some()).await;
-    cancel(&bed.services, id, None, "ana").await.unwrap();
+    cancel(&bed.services, id, "ana").await.unwrap();
     assert_eq!(completed(&bed, id).await.status, Status::Canceled);
     let last = server.requests.lock().last().cloned().unwrap();
     assert_eq!(last, (format!("PUT /v2/executions/{ID}"), json!({"state": "CANCELLED"})));

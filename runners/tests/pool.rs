@@ -7,13 +7,14 @@ use std::time::{Duration, Instant};
 use crate::common::Bed;
 use async_trait::async_trait;
 use bus::Queue;
-use domain::executions::{CancelOutcome, cancel, enqueue_for_run, update};
+use domain::executions::{ControlOutcome, enqueue_for_run, update};
 use model::{Session, Status};
 use runners::Registry;
 use runners::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use serde_json::{Value, json};
 use store::StoreExt;
 use test_support::is_alive;
+use test_support::services::cancel;
 use tokio::sync::Notify;
 
 #[tokio::test]
@@ -122,7 +123,7 @@ async fn a_canceled_execution_is_killed_and_keeps_the_message() {
         assert!(Instant::now() < deadline);
         tokio::time::sleep(Duration::from_millis(2)).await;
     };
-    assert!(matches!(cancel(&bed.services, requested.id, None, "bob").await.unwrap(), CancelOutcome::Accepted(_)));
+    assert!(matches!(cancel(&bed.services, requested.id, "bob").await.unwrap(), ControlOutcome::Accepted(_)));
     let done = bed.completed(requested.id).await;
     assert_eq!(done.status, Status::Canceled);
     assert_eq!(bed.result(&done).await, json!({"message": "Action canceled by user.", "user": "bob"}));

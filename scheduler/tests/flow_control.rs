@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use domain::Parts;
 use domain::executions::run::post_run::follow_up;
-use domain::executions::{Outcome, cancel, claim, finish};
+use domain::executions::{Outcome, claim, finish};
 use domain::rules::RuleInput;
 use domain::rules::flow_control::impact::{self, RuleChange};
 use domain::rules::flow_control::{brakes, settings};
@@ -16,6 +16,7 @@ use scheduler::{RulesSettings, ScheduleSettings, run_notifier, run_rules_engine,
 use serde_json::{Value, json};
 use store::{Batch, Query, Store, StoreError, StoreExt, WriteOutcome};
 use test_support::intercept::{Intercept, Intercepted};
+use test_support::services::cancel;
 
 use crate::clock::TestClock;
 use crate::common::{Bench, Role, docs, eventually, holder, object, run_actions};
@@ -113,7 +114,7 @@ impl Alerts {
     }
 
     async fn end(&self, execution: &Execution) {
-        cancel(&self.bench.services, execution.id, None, "ana").await.unwrap();
+        cancel(&self.bench.services, execution.id, "ana").await.unwrap();
     }
 
     async fn keys_expire(&self) {

@@ -15,13 +15,13 @@ use bus::{Bus, BusError, Consumer, DeadLetter, Event, Job, LocalBus, Queue, Subs
 use coordinator::{
     AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError, Grant, GrantStream, LocalCoordinator, PermitHolder,
 };
-use domain::executions::cancel;
 use domain::{Parts, Rbac, Services, Settings};
 use model::{Execution, GrantedPermit, Id, Permit, Policy, Session, Status, SystemClock, Timestamp};
 use scheduler::{RecoverySettings, ScheduleSettings, run_backup_scheduler, run_scheduler};
 use serde_json::json;
 use store::{Query, StoreExt};
 use test_support::quick_or_full;
+use test_support::services::cancel;
 use tokio::sync::watch;
 
 /// Random numbers by xorshift\*.
@@ -372,7 +372,7 @@ async fn thresholds_hold_whatever_fails() {
             5 => cluster.coordinator.wipe(),
             6 => cluster.coordinator.set_available(false),
             7..12 => cluster.coordinator.set_available(true),
-            12..15 => drop(cancel(&node.services, requested.id, None, "ana").await.unwrap()),
+            12..15 => drop(cancel(&node.services, requested.id, "ana").await.unwrap()),
             _ => {}
         }
         if n % 8 == 0 {

@@ -12,9 +12,7 @@ use crate::common::{
 use bus::Queue;
 use domain::Settings;
 use domain::executions::wait::permits::mark_waiting;
-use domain::executions::{
-    Outcome, cancel, claim, detach_from_runner, finish, hand_over, invalidate_claim, next_check, update,
-};
+use domain::executions::{Outcome, claim, detach_from_runner, finish, hand_over, invalidate_claim, next_check, update};
 use model::{Collection, Id, InstanceStatus, Resource, Session, Status, Versioned};
 use parking_lot::Mutex;
 use scheduler::{
@@ -23,6 +21,7 @@ use scheduler::{
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, Write};
 use test_support::intercept::{Intercept, Intercepted};
+use test_support::services::cancel;
 use tokio::sync::watch;
 
 type Live = Arc<Mutex<Option<Vec<Session>>>>;
@@ -90,7 +89,7 @@ async fn executions_of_a_dead_session_are_abandoned_at_once() {
     let bench = Bench::new().await;
     let lost = running(&bench, 1).await;
     let canceling = running(&bench, 1).await;
-    cancel(&bench.services, canceling.id, None, "ana").await.unwrap();
+    cancel(&bench.services, canceling.id, "ana").await.unwrap();
     let alive = running(&bench, 2).await;
     // It gets the live sessions during one sweep only, once for each status. So that sweep decides, or none does.
     let answers = AtomicU32::new(5);
@@ -130,7 +129,7 @@ async fn executions_that_cannot_be_read_hold_up_no_others() {
     let bench = Bench::with(quick(), bus::LocalBusOptions::default()).await;
     let waiting = bench.request("p.noop", json!({})).await;
     let (lost, canceling) = (running(&bench, 1).await, running(&bench, 1).await);
-    cancel(&bench.services, canceling.id, None, "ana").await.unwrap();
+    cancel(&bench.services, canceling.id, "ana").await.unwrap();
     let mut batch = Batch::new();
     for readable in [waiting.id, lost.id, canceling.id] {
         let mut execution = bench.read(readable).await;
@@ -211,7 +210,7 @@ async fn work_in_an_outside_system_is_asked_about_again_and_again() {
         assert_eq!(asked.external.as_ref().map(|work| work.checks), Some(question));
         assert!(next_check(&bench.services, &due).await.is_err(), "another runner has asked");
     }
-    cancel(&bench.services, left.id, None, "ana").await.unwrap();
+    cancel(&bench.services, left.id, "ana").await.unwrap();
     let job = tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap();
     job.ack();
     assert_eq!(bench.read(left.id).await.status, Status::Canceling, "the outside system can still end it");
@@ -342,7 +341,7 @@ async fn workflows_that_cannot_be_asked_hold_up_nothing_else() {
     let bench = Bench::new().await;
     let workflow = beginning(&bench, 1, 1).await;
     let (lost, canceling) = (running(&bench, 1).await, running(&bench, 1).await);
-    cancel(&bench.services, canceling.id, None, "ana").await.unwrap();
+    cancel(&bench.services, canceling.id, "ana").await.unwrap();
     let bench = bench.with_workflows(Arc::new(Begun { is_away: true, ..Begun::default() }));
     let role = backup(&bench, session("n1", 2), &live(&[("n1", 2)]));
     bench.becomes(lost.id, Status::Abandoned).await;
@@ -574,7 +573,7 @@ async fn a_canceling_execution_without_a_runner_ends() {
     let (plain, workflow) = (running(&bench, 1).await, beginning(&bench, 1, 1).await);
     for execution in [&plain, &workflow] {
         detach_from_runner(&bench.services, execution).await.unwrap();
-        cancel(&bench.services, execution.id, None, "ana").await.unwrap();
+        cancel(&bench.services, execution.id, "ana").await.unwrap();
         assert_eq!(bench.read(execution.id).await.status, Status::Canceling);
     }
     let role = backup(&bench, session("n1", 1), &live(&[("n1", 1)]));
@@ -590,7 +589,7 @@ async fn unclaimed_execution_is_canceled_at_once() {
     let mut asked = Bench::asking("p.noop", json!({}));
     asked.context.parent.set(model::ExecutionContext::of_user("ana"));
     let execution = bench.ask(asked).await;
-    cancel(&bench.services, execution.id, None, "ana").await.unwrap();
+    cancel(&bench.services, execution.id, "ana").await.unwrap();
     let canceled = bench.read(execution.id).await;
     assert_eq!(statuses(&canceled), ["requested", "canceling", "canceled"]);
     assert!(canceled.postrun_pending, "its workflow hears of it");

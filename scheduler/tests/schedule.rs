@@ -9,13 +9,14 @@ use crate::common::{Bench, Role, eventually, recovery, run_actions, statuses};
 use bus::{Job, LocalBusOptions, Queue};
 use coordinator::PermitHolder;
 use domain::access::rights::UserRights;
+use domain::executions::Call;
 use domain::executions::wait::permits::mark_waiting;
-use domain::executions::{Call, cancel};
 use domain::{DomainError, Parts, Rbac};
 use model::{Execution, Id, KeyValue, Resource, Scope, Status, Versioned};
 use scheduler::{ScheduleSettings, run_scheduler};
 use serde_json::json;
 use store::{Batch, Store, StoreExt, Write};
+use test_support::services::cancel;
 
 fn scheduler(bench: &Bench) -> Role {
     scheduler_with(bench, ScheduleSettings::default())
@@ -350,7 +351,7 @@ async fn a_canceled_waiter_gives_its_place_up_and_running_ones_are_counted_after
     let fourth = after.request("p.noop", json!({})).await;
     after.becomes(fourth.id, Status::Delayed).await;
     assert!(seen.lock().starts.is_empty(), "the first still runs");
-    cancel(&after.services, second.id, None, "ana").await.unwrap();
+    cancel(&after.services, second.id, "ana").await.unwrap();
     // Decides the lost runner's execution, like recovery.
     domain::executions::update(&after.services, first.id, |execution, now| {
         execution.transition_to(Status::Abandoned, now).unwrap();

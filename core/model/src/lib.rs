@@ -25,6 +25,7 @@ pub mod trigger;
 
 pub use access::audit::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest};
 pub use access::credentials::{ApiKey, Presence, ProviderAccess, Token, User};
+pub use access::principal::Principal;
 pub use access::rbac::{GroupMapping, PermissionGrant, Role, RoleAssignment};
 pub use access::team::{NamePattern, Team, Teams};
 pub use chat::{CHAT_ROUTE, ChatMessage, SecondFactorUse};
@@ -59,7 +60,8 @@ pub use pack::overrides::PackOverrides;
 pub use pack::python_settings::PythonSettings;
 pub use pack::workflow_language::WorkflowLanguage;
 pub use pack::{
-    Config, ConfigSchema, Pack, PackDeployment, PackNodeStatus, PackRevision, PendingRegistration, Policy, SensorType,
+    Config, ConfigSchema, Pack, PackDeployment, PackNodeStatus, PackRemoval, PackRevision, PendingRegistration, Policy,
+    SensorType,
 };
 pub use resource::id::{Id, InvalidId};
 pub use resource::json::{Json, JsonMap};
@@ -99,7 +101,7 @@ macro_rules! collections {
 collections! {
     RunnerType, Action, ActionAlias, TriggerType, Trigger, TriggerInstance, Rule, RuleEnforcement,
     RuleKey, RuleMute, RuleBreaker, PackOverrides, ApplyRun, AppliedManifest,
-    PackUpload, ResourceOrigin, DroppedAction, FormerSecrets,
+    PackUpload, PackRemoval, ResourceOrigin, DroppedAction, FormerSecrets,
     Pack, PackDeployment, PackNodeStatus, PackRevision, ConfigSchema, Config, Policy, SensorType,
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, Team, KeyValue, WebhookSettings, WebhookDelivery,
     WebhookRejections,

@@ -7,7 +7,7 @@ use api::rbac::{
 };
 use auth::Permission;
 use auth::rbac::apply::{apply_to_version, preview, version};
-use auth::rbac::permissions::{KINDS, Kind, find_kind};
+use auth::rbac::permissions::ResourceKind;
 use auth::rbac::{ADMIN, ApplyError, SYSTEM_ADMIN, stored_definitions};
 use model::{AuditEvent, Id, RoleAssignment, Versioned};
 use serde::Serialize;
@@ -33,7 +33,7 @@ pub fn routes() -> Vec<Route> {
 }
 
 /// Describes all permissions that can be granted on a kind of resources; for packs, also those on their content.
-fn described(kind: &Kind) -> PermissionTypes {
+fn described(kind: ResourceKind) -> PermissionTypes {
     let entry = |permission: Permission| (permission.to_string(), permission.describe());
     PermissionTypes(kind.grantable().into_iter().map(entry).collect())
 }
@@ -42,7 +42,7 @@ impl Handler for ListPermissionTypes {
     const SPEC: Spec = Spec::new("List permission types.", RouteAccess::Admin);
 
     async fn handle(self, _: RequestContext) -> Result<Response<PermissionTypesByResource>> {
-        let all = KINDS.iter().map(|kind| (kind.name.to_owned(), described(kind))).collect();
+        let all = ResourceKind::ALL.iter().map(|kind| (kind.as_str().to_owned(), described(*kind))).collect();
         Response::json(&PermissionTypesByResource(all))
     }
 }
@@ -52,7 +52,8 @@ impl Handler for GetPermissionTypes {
 
     async fn handle(self, _: RequestContext) -> Result<Response<PermissionTypes>> {
         let name = &self.resource_type;
-        let kind = find_kind(name).ok_or_else(|| ApiError::not_found(format!("Invalid resource type: {name}")))?;
+        let kind =
+            ResourceKind::parse(name).ok_or_else(|| ApiError::not_found(format!("Invalid resource type: {name}")))?;
         Response::json(&described(kind))
     }
 }
@@ -183,9 +184,10 @@ impl Handler for ApplyRbacDefinitions {
             None if ctx.header("if-match").is_some() => return Err(etag::precondition_failed()),
             None => None,
         };
+        let before = auth::rbac::stored_teams(store).await?;
         let applied = apply_to_version(store, &definitions, expected).await?;
         ctx.publish_change::<RoleAssignment>(Id::fresh(ctx.services().now()));
         tracing::info!(user = ctx.identity.user, ?applied, "role definitions were applied");
-        Response::json(&applied)
+        super::teams::with_affected_work(Response::json(&applied)?, &ctx, &before).await
     }
 }

@@ -11,6 +11,7 @@ use rehearsal::export::export;
 
 use super::executions;
 use super::packs::files;
+use crate::auth::authorization::require_insight;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
 use crate::routes::routes_of;
 
@@ -40,6 +41,7 @@ impl Handler for ExportWorkflowTest {
     async fn handle(self, ctx: RequestContext) -> Result<Response<ExportedTest>> {
         let execution = executions::find(&ctx, &self.id, Permission::ExecutionView).await?;
         ctx.require(Permission::ActionView, Target::action(&execution.action))?;
+        require_insight(ctx.services(), &ctx.identity, &execution).await?;
         let draft = draft::definition(ctx.services(), &execution).await?;
         let workflow = load(&ctx, &execution.action, draft).await?;
         let key_reader = ctx.identity.can_use(Permission::KeyValuePairView).then_some(ctx.identity.user.as_str());

@@ -15,6 +15,7 @@ use model::AuditEvent;
 use super::executions;
 use super::executions::change::start;
 use super::executions::task_rows::TaskRows;
+use crate::auth::authorization::require_insight;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec, timestamp};
 use crate::routes::routes_of;
 
@@ -101,6 +102,7 @@ impl Handler for EvaluateExpressions {
             return Err(ApiError::bad_request(fault).field("expressions"));
         }
         let execution = executions::find(&ctx, &id, Permission::ExecutionView).await?;
+        require_insight(ctx.services(), &ctx.identity, &execution).await?;
         let shows_secrets = ctx.shows_secrets(Self::query(&ctx)?);
         let found = engine(&ctx)?.past_values(&execution, task.as_deref(), expressions, shows_secrets).await?;
         let Some(values) = found else {

@@ -124,7 +124,9 @@ impl AuditedCall {
     /// Returns the kind of resource that the route's permission is about, otherwise the first segment of its path.
     fn resource_type(&self) -> &'static str {
         match self.route.spec.access {
-            RouteAccess::Permission(permission) | RouteAccess::CheckedByHandler(permission) => permission.kind(),
+            RouteAccess::Permission(permission) | RouteAccess::CheckedByHandler(permission) => {
+                permission.kind().as_str()
+            }
             RouteAccess::Public | RouteAccess::Login | RouteAccess::Admin | RouteAccess::Maintainer => {
                 self.route.pattern.split('/').nth(1).unwrap_or_default()
             }

@@ -67,6 +67,20 @@ impl Access {
         if self.enabled() { Rbac::On(Arc::new(self.clone())) } else { Rbac::Off }
     }
 
+    async fn can_on_execution(
+        &self,
+        services: &domain::Services,
+        user: &str,
+        permission: Permission,
+        execution: &model::Execution,
+    ) -> Result<bool, DomainError> {
+        let grants = self.grants(user).await?;
+        let target = super::authorization::find_target(services, execution).await;
+        let target = target.map_err(|error| StoreError::Unavailable(error.fault))?;
+        let is_hidden = self.isolation && !grants.is_admin() && execution.user() != Some(user);
+        Ok(!is_hidden && grants.can_on(permission, &target))
+    }
+
     /// Drops cached grants. Called after roles, assignments or teams changed.
     pub fn forget(&self) {
         if let Some(directory) = &self.directory {
@@ -78,6 +92,10 @@ impl Access {
 
 #[async_trait]
 impl UserRights for Access {
+    fn refresh(&self) {
+        self.forget();
+    }
+
     async fn is_admin(&self, user: &str) -> Result<bool, DomainError> {
         Ok(self.grants(user).await?.is_admin())
     }
@@ -100,11 +118,16 @@ impl UserRights for Access {
         user: &str,
         execution: &model::Execution,
     ) -> Result<bool, DomainError> {
-        let grants = self.grants(user).await?;
-        let target = super::authorization::find_target(services, execution).await;
-        let target = target.map_err(|error| StoreError::Unavailable(error.fault))?;
-        let is_hidden = self.isolation && !grants.is_admin() && execution.user() != Some(user);
-        Ok(!is_hidden && grants.can_on(Permission::ExecutionView, &target))
+        self.can_on_execution(services, user, Permission::ExecutionView, execution).await
+    }
+
+    async fn can_stop_execution(
+        &self,
+        services: &domain::Services,
+        user: &str,
+        execution: &model::Execution,
+    ) -> Result<bool, DomainError> {
+        self.can_on_execution(services, user, Permission::ExecutionStop, execution).await
     }
 
     async fn can_view_pack(&self, user: &str, pack: &str) -> Result<bool, DomainError> {

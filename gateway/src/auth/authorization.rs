@@ -4,8 +4,9 @@
 //! Where the body names the resource, the row has the access `CheckedByHandler`, and its handler calls
 //! [`RequestContext::require`](crate::http::RequestContext::require).
 
-use auth::{Grants, Permission, Target};
+use auth::{Grants, Permission, ResourceKind, Target};
 use domain::Services;
+use domain::access::acting;
 use domain::executions::admit::authorship::SavedContent;
 use domain::triggers::ownership::team_of_inquiry;
 use model::{
@@ -20,19 +21,38 @@ use crate::http::query::Params;
 use crate::http::{ApiError, Result};
 use crate::lookup::{self, by_id, by_ref};
 
-/// Returns the target of an execution, on which the permissions on its governing action count. If that is unknown, only
+/// Returns the target of an execution, on which the permissions on its governing actions count. If these are unknown, only
 /// system roles apply.
-pub fn target_of(execution: &Execution, governing_action: Option<&str>) -> Target {
+pub fn target_of(execution: &Execution) -> Target {
     Target {
         shown: Some(format!("execution:{}", execution.id)),
         owner: Some(execution.user().unwrap_or_default().to_owned()),
-        ..governing_action.map(Target::action).unwrap_or_default()
+        ..Target::any_action(execution.governing_actions())
     }
 }
 
-/// Like [`target_of`], but looks up the governing action.
+/// Like [`target_of`], but looks up the outermost workflow of a task that doesn't record it.
 pub async fn find_target(services: &Services, execution: &Execution) -> Result<Target> {
-    Ok(target_of(execution, lookup::governing_action(services, execution).await?.as_deref()))
+    let mut target = target_of(execution);
+    if execution.governing_action().is_none() {
+        target.alternatives.extend(lookup::governing_action(services, execution).await?.as_deref().map(Target::action));
+    }
+    Ok(target)
+}
+
+/// Returns 403 if the user sees a team's workflow only as its caller. Its variables have the team's settings and keys.
+pub async fn require_insight(services: &Services, identity: &Identity, workflow: &Execution) -> Result<()> {
+    let teams = services.rbac.teams().await?;
+    let workflow = acting::current(services, workflow).await?;
+    let of_action = teams.of_ref(&workflow.action).map(|team| team.name.as_str());
+    let Some(team) = of_action.or(workflow.context.server.acting_team.as_deref()) else { return Ok(()) };
+    let is_own = |action: &&str| teams.of_ref(action).is_some_and(|owner| owner.name == team);
+    let actions = workflow.governing_actions().filter(is_own).chain([workflow.action.as_str()]);
+    let target = Target { team: Some(team.to_owned()), ..Target::any_action(actions) };
+    if identity.grants.can_on(Permission::ExecutionView, &target) {
+        return Ok(());
+    }
+    Err(ApiError::forbidden(format!("Only team \"{team}\" can read the variables and settings of this workflow.")))
 }
 
 /// Returns `true` if the user has this permission as the creator of the policy that `text` names. Grants can't name a
@@ -113,55 +133,63 @@ fn is_enough(grants: &Grants, permission: Permission) -> bool {
     if permission.is_per_pack() {
         return grants.can(permission) || !grants.can_on_some(permission);
     }
-    permission.is_global() && (permission.kind() != "inquiry" || grants.can(permission))
+    permission.is_global() && (permission.kind() != ResourceKind::Inquiry || grants.can(permission))
 }
 
 /// Returns the resource that a path names; 404 if there is none.
-async fn find(services: &Services, identity: &Identity, kind: &str, text: &str) -> Result<Target> {
-    let in_pack = |pack: &str, name: &str| Target::in_pack(kind, pack, name);
+async fn find(services: &Services, identity: &Identity, kind: ResourceKind, text: &str) -> Result<Target> {
+    let in_pack = |pack: &str, name: &str| Target::in_pack(kind.as_str(), pack, name);
     let found = match kind {
-        "action" => by_ref::<Action>(services, text).await?.map(|row| in_pack(&row.pack, &row.name)),
-        "action_alias" => by_ref::<ActionAlias>(services, text).await?.map(|row| in_pack(&row.pack, &row.name)),
-        "sensor_type" => by_ref::<SensorType>(services, text).await?.map(|row| in_pack(&row.pack, &row.name)),
-        "policy" => by_ref::<Policy>(services, text).await?.map(|row| in_pack(&row.pack, &row.name)),
-        "rule" => by_ref::<Rule>(services, text).await?.map(|row| {
+        ResourceKind::Action => by_ref::<Action>(services, text).await?.map(|row| in_pack(&row.pack, &row.name)),
+        ResourceKind::ActionAlias => {
+            by_ref::<ActionAlias>(services, text).await?.map(|row| in_pack(&row.pack, &row.name))
+        }
+        ResourceKind::SensorType => {
+            by_ref::<SensorType>(services, text).await?.map(|row| in_pack(&row.pack, &row.name))
+        }
+        ResourceKind::Policy => by_ref::<Policy>(services, text).await?.map(|row| in_pack(&row.pack, &row.name)),
+        ResourceKind::Rule => by_ref::<Rule>(services, text).await?.map(|row| {
             let owner = row.context.get("user").and_then(|user| user.as_str()).unwrap_or_default();
             Target { owner: Some(owner.to_owned()), ..in_pack(&row.pack, &row.name) }
         }),
-        "trigger" => by_ref::<Trigger>(services, text).await?.map(|row| Target::plain(row.doc.uid)),
-        "timer" => {
+        ResourceKind::Trigger => by_ref::<Trigger>(services, text).await?.map(|row| Target::plain(row.doc.uid)),
+        ResourceKind::Timer => {
             let trigger = by_ref::<Trigger>(services, text).await?;
             trigger.map(|row| Target::plain(format!("timer:{}:{}", row.pack, row.name)))
         }
-        "execution" => Some(find_target(services, &execution(services, identity, text).await?.doc).await?),
-        "inquiry" => Some(find_inquirer(services, &execution(services, identity, text).await?.doc).await?.1),
-        "rule_enforcement" => {
+        ResourceKind::Execution => Some(find_target(services, &execution(services, identity, text).await?.doc).await?),
+        ResourceKind::Inquiry => {
+            Some(find_inquirer(services, &execution(services, identity, text).await?.doc).await?.1)
+        }
+        ResourceKind::RuleEnforcement => {
             let row = by_id::<RuleEnforcement>(services, text).await?;
             let row = row.ok_or_else(|| ApiError::unknown_id(text))?;
             let (pack, name) = row.rule.reference.split_once('.').unwrap_or_default();
             let shown = Some(format!("rule_enforcement:{}", row.id));
             Some(Target { shown, ..Target::in_pack("rule", pack, name) })
         }
-        "runner_type" => {
+        ResourceKind::RunnerType => {
             let name = by_id::<RunnerType>(services, text).await?.map_or_else(|| text.to_owned(), |row| row.doc.name);
             Some(Target::plain(format!("runner_type:{name}")))
         }
-        "pack" => {
+        ResourceKind::Pack => {
             let pack = by_id::<Pack>(services, text).await?.map_or_else(|| text.to_owned(), |row| row.doc.reference);
             Some(Target::pack(&pack))
         }
-        "api_key" => {
+        ResourceKind::ApiKey => {
             let key = lookup::api_key(services, text).await?;
             let key = key.ok_or_else(|| ApiError::not_found("There is no such API key."))?;
             Some(Target { owner: Some(key.user.clone()), ..Target::plain(key.uid.clone()) })
         }
-        "policy_type" => Some(Target::plain(format!("policy_type:{}", text.replacen('.', ":", 1)))),
-        "webhook" => Some(Target::webhook(text)),
-        "trace" => {
+        ResourceKind::PolicyType => Some(Target::plain(format!("policy_type:{}", text.replacen('.', ":", 1)))),
+        ResourceKind::Webhook => Some(Target::webhook(text)),
+        ResourceKind::Trace => {
             Some(Target::plain(text.parse().map_or_else(|_| "trace:".to_owned(), model::execution::trace::uid_of)))
         }
         // The path contains the name of these resources.
-        _ => Some(Target::plain(format!("{kind}:{text}"))),
+        ResourceKind::KeyValuePair | ResourceKind::Stream | ResourceKind::Pool | ResourceKind::Audit => {
+            Some(Target::plain(format!("{}:{text}", kind.as_str())))
+        }
     };
     found.ok_or_else(|| ApiError::unknown_ref(text))
 }

@@ -129,7 +129,7 @@ impl Handler for CompleteSso {
 async fn user_of(ctx: &RequestContext, provider: &Provider, person: &SsoUser) -> Result<User> {
     let (name, issuer) = (person.user.as_str(), provider.issuer());
     let refused = |more: &str| Err(fault(SsoError::Refused(format!("{name} is a local user{more}"))));
-    if name == ctx.services().settings.system_user || model::Team::name_of_principal(name).is_some() {
+    if name == ctx.services().settings.system_user || model::Principal::parse(name).is_team() {
         return refused("");
     }
     if provider.options.local_users {

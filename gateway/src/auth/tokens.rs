@@ -62,7 +62,7 @@ async fn authenticate(
 /// Authenticates the caller and returns the user. A user who was locked out is back now.
 pub(super) async fn login(ctx: &RequestContext) -> Result<User> {
     let name = check_login(ctx).await?;
-    if model::Team::name_of_principal(&name).is_some() {
+    if model::Principal::parse(&name).is_team() {
         return Err(refused());
     }
     ctx.audit.set_user(&name);

@@ -111,7 +111,7 @@ impl RequestContext {
 
     /// Returns `true` if the caller may view an execution, judging by its own document.
     pub fn can_view(&self, execution: &Execution) -> bool {
-        let target = authorization::target_of(execution, execution.governing_action());
+        let target = authorization::target_of(execution);
         authorization::require_on(&self.identity, Permission::ExecutionView, &target).is_ok()
     }
 

@@ -91,7 +91,9 @@ impl Handler for StreamEvents {
 /// and no team owns them.
 fn can_see(ctx: &RequestContext, event: &Meta) -> bool {
     match event.action {
-        Some(_) => visibility::passes_filter(ctx, event.governing_action.as_deref(), event.user.as_deref()),
+        Some(_) => {
+            visibility::passes_filter(ctx, event.governing_actions.iter().map(String::as_str), event.user.as_deref())
+        }
         None => ctx.scope().is_none(),
     }
 }

@@ -25,8 +25,8 @@ pub struct Meta {
     pub about: EventKind,
     /// `None` for events without an action.
     pub action: Option<String>,
-    /// Action whose permissions apply to the event; `None` if it is about no execution, or the action is unknown.
-    pub governing_action: Option<String>,
+    /// Actions whose permissions apply to the event; none if it is about no execution, or they are unknown.
+    pub governing_actions: Vec<String>,
     /// Id of the execution, also for its output; for a liveaction, its own id.
     pub id: Option<Id>,
     pub completed: bool,
@@ -186,7 +186,7 @@ mod tests {
             name: name.to_owned(),
             about,
             action: action.map(str::to_owned),
-            governing_action: None,
+            governing_actions: Vec::new(),
             id: id.map(|id| id.parse().unwrap()),
             completed: true,
             user: Some("ana".to_owned()),

@@ -67,7 +67,7 @@ pub struct StreamHub {
 #[derive(Debug, Clone, Default)]
 struct Owner {
     user: Option<String>,
-    governing_action: Option<String>,
+    governing_actions: Vec<String>,
 }
 
 const MAX_CACHED_OWNERS: usize = 10_000;
@@ -172,7 +172,7 @@ impl StreamHub {
             name,
             about: EventKind::Other,
             action: None,
-            governing_action: None,
+            governing_actions: Vec::new(),
             id: None,
             completed: false,
             user: None,
@@ -183,7 +183,7 @@ impl StreamHub {
                     name: format!("st2.{name}__{}", suffix(*change)),
                     about,
                     action: Some(execution.action.clone()),
-                    governing_action: execution.governing_action().map(str::to_owned),
+                    governing_actions: execution.governing_actions().map(str::to_owned).collect(),
                     id: Some(id),
                     completed: execution.status.is_completed(),
                     user: execution.user().map(str::to_owned),
@@ -195,13 +195,13 @@ impl StreamHub {
                 ]
             }
             Event::Output(chunk) => {
-                let Owner { user, governing_action } = self.owner_of(chunk.execution_id).await.unwrap_or_default();
+                let Owner { user, governing_actions } = self.owner_of(chunk.execution_id).await.unwrap_or_default();
                 vec![Meta {
                     about: EventKind::Output,
                     action: Some(chunk.action_ref.clone()),
                     id: Some(chunk.execution_id),
                     user,
-                    governing_action,
+                    governing_actions,
                     ..other(OUTPUT_CREATED.to_owned())
                 }]
             }
@@ -232,8 +232,8 @@ impl StreamHub {
         }
         // If the owner is unknown, restricted clients don't get the output, and the next chunk asks again.
         let found = services.store.read::<Execution>(execution).await.ok()??;
-        let governing_action = found.governing_action().map(str::to_owned);
-        let owner = Owner { user: found.user().map(str::to_owned), governing_action };
+        let governing_actions = found.governing_actions().map(str::to_owned).collect();
+        let owner = Owner { user: found.user().map(str::to_owned), governing_actions };
         self.owners.insert(execution, owner.clone());
         Some(owner)
     }

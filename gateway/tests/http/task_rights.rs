@@ -1,4 +1,4 @@
-//! Permissions on a task are those on its outermost workflow.
+//! Permissions on a task are those on the workflows above it.
 
 use std::sync::Arc;
 
@@ -100,4 +100,20 @@ async fn stream_shows_the_tasks_of_visible_workflows() {
     }
     let seen = stream.until("our line").await;
     assert!(seen.contains("st2.execution__update") && !seen.contains(&foreign.id.to_string()), "{seen}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn grant_on_a_nested_workflow_covers_it_and_its_tasks_but_not_its_caller() {
+    let (server, _, nested) = own_and_foreign_task().await;
+    let runs = vec![nested.action.clone()];
+    let nested = replace(&server, Execution { action_is_workflow: true, nested_runs: runs.clone(), ..nested }).await;
+    let task = start(&server, "other.noop", Some(&nested)).await;
+    let task = replace(&server, Execution { nested_runs: runs, ..task }).await;
+    let list = call(&server, "ana", Method::GET, "/v1/executions", None).await.json();
+    for (id, status) in [(task.id, 200), (nested.id, 200), (nested.parent.unwrap(), 403)] {
+        assert_eq!(list.as_array().unwrap().iter().any(|row| row["id"] == json!(id)), status == 200);
+        for method in [Method::GET, Method::DELETE] {
+            assert_eq!(call(&server, "ana", method, &format!("/v1/executions/{id}"), None).await.status, status);
+        }
+    }
 }

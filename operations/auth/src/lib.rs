@@ -16,6 +16,6 @@ pub mod sso;
 mod ttl_cache;
 
 pub use backend::{AuthBackend, AuthenticatedUser, BackendError, HtpasswdBackend};
-pub use rbac::{Grants, Permission, Target, TeamScope};
+pub use rbac::{Grants, Permission, ResourceKind, Target, TeamScope};
 pub use sso::{SsoError, SsoOptions};
 pub use ttl_cache::TtlCache;

@@ -40,6 +40,10 @@ pub enum DomainError {
 pub enum Denial {
     #[error("User \"{user}\" doesn't have required permission \"action_execute\" on action \"{action}\".")]
     Execute { user: String, action: String },
+    #[error(
+        "User \"{user}\" doesn't have required permission \"execution_stop\" on resource \"execution:{execution}\""
+    )]
+    Stop { user: String, execution: Id },
     #[error("User \"{user}\" can't signal this execution: it belongs to another team.")]
     Signal { user: String },
     #[error(

@@ -9,13 +9,14 @@ use bus::{Change, Event, SubscriptionItem, Topic};
 use domain::executions::show::view::{self, ViewOptions};
 use domain::executions::wait::permits::{AdmitOutcome, Limit, admit, assign_free_slots};
 use domain::executions::{
-    CancelOutcome, Outcome, Requester, Rerun, RerunOptions, add_mistral_workflow, cancel, claim, claim_and_finish,
+    ControlOutcome, Outcome, Requester, Rerun, RerunOptions, add_mistral_workflow, claim, claim_and_finish,
     detach_from_runner, finish, request,
 };
 use domain::{DomainError, Settings};
 use model::{Action, Claim, Execution, GrantedPermit, Id, Object, RunnerInfo, RunnerType, Status, Versioned};
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
+use test_support::services::cancel;
 
 fn holder(session: u64) -> (Claim, RunnerInfo) {
     (Claim { node: "n1".to_owned(), session }, RunnerInfo { hostname: "h".to_owned(), pid: 1 })
@@ -217,19 +218,16 @@ async fn a_result_after_the_end_or_of_another_holder_is_refused() {
 async fn cancel_before_during_and_after() {
     let bench = Bench::new().await;
     let waiting = bench.requested().await;
-    let CancelOutcome::Accepted(canceled) = cancel(&bench.services, waiting.id, None, "ana").await.unwrap() else {
+    let ControlOutcome::Accepted(canceled) = cancel(&bench.services, waiting.id, "ana").await.unwrap() else {
         panic!("not accepted")
     };
     assert_eq!(canceled.status, Status::Canceled);
     let (who, info) = holder(1);
     assert!(matches!(claim(&bench.services, &waiting, who, info).await, Err(DomainError::Superseded(_))));
-    assert!(matches!(
-        cancel(&bench.services, waiting.id, None, "ana").await.unwrap(),
-        CancelOutcome::AlreadyCanceled(_)
-    ));
+    assert!(matches!(cancel(&bench.services, waiting.id, "ana").await.unwrap(), ControlOutcome::AlreadyCanceled(_)));
 
     let running = claimed(&bench, &*bench.requested().await).await;
-    let CancelOutcome::Accepted(canceling) = cancel(&bench.services, running.id, None, "ana").await.unwrap() else {
+    let ControlOutcome::Accepted(canceling) = cancel(&bench.services, running.id, "ana").await.unwrap() else {
         panic!("not accepted")
     };
     assert_eq!(canceling.status, Status::Canceling);
@@ -241,8 +239,8 @@ async fn cancel_before_during_and_after() {
     assert_eq!(done.context.to_object()["cancelled_by"], "ana");
 
     let done = finish(&bench.services, &*claimed(&bench, &*bench.requested().await).await, success(json!({}))).await;
-    let refused = cancel(&bench.services, done.unwrap().id, None, "ana").await.unwrap();
-    assert!(matches!(refused, CancelOutcome::Refused(_)));
+    let refused = cancel(&bench.services, done.unwrap().id, "ana").await.unwrap();
+    assert!(matches!(refused, ControlOutcome::Refused(_)));
 }
 
 #[tokio::test]

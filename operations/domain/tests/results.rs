@@ -7,12 +7,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use crate::common::Bench;
 use async_trait::async_trait;
 use domain::executions::show::view;
-use domain::executions::{Outcome, cancel, claim, detach_from_runner, finish};
+use domain::executions::{Outcome, claim, detach_from_runner, finish};
 use domain::{DomainError, Settings};
 use model::{Claim, Collection, Execution, Id, Key, Object, RunnerInfo, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, WriteOutcome};
+use test_support::services::cancel;
 
 /// A store that records its blobs, and can hide that a commit succeeded.
 #[derive(Debug)]
@@ -141,7 +142,7 @@ async fn a_result_that_is_refused_leaves_no_blob() {
 
     // The result of a canceled execution names the user who canceled it.
     let running = claimed(&bench, &*bench.requested().await).await;
-    cancel(&bench.services, running.id, None, "ana").await.unwrap();
+    cancel(&bench.services, running.id, "ana").await.unwrap();
     assert_eq!(end(&bench, &running, large("c")).await.unwrap().status, Status::Canceled);
     assert_eq!(notes.blobs(), 1);
 

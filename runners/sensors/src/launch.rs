@@ -63,7 +63,7 @@ impl Launcher {
 
     pub fn token(&self, services: &Services, spec: &Spec) -> String {
         let (now, ttl) = (services.now(), self.options.api.token_ttl);
-        let team = spec.team.as_ref().map(model::Team::principal);
+        let team = spec.team.as_ref().map(|team| team.principal().to_string());
         self.tokens.issue(spec.row.id, team.as_deref().unwrap_or(USER), spec.permissions.clone(), now, ttl)
     }
 

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use domain::access::rights;
+use domain::access::{acting, rights};
 use domain::cluster::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
+use domain::executions::control::cancel::cancel_task;
 use domain::executions::run::workflow_config::workflow_config;
 use domain::executions::show::view;
 use domain::executions::wait::{hold, inquiry, window};
-use domain::executions::{self, CancelOutcome, Outcome};
+use domain::executions::{self, Outcome};
 use domain::secrets::masking::SecretTexts;
 use domain::services::catalog::Plan;
 use domain::storage::conflict_retries::ConflictRetries;
@@ -25,8 +26,8 @@ use serde_json::{Value, json};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use workflow::engine::{
-    ChildExecutionRequest, ControlOperation, ControlRequest, DatastoreValues, HostError, LaunchOutcome, StatusReport,
-    WorkflowHost, message,
+    ChildExecutionRequest, ControlOperation, ControlRequest, DatastoreValues, HostError, LaunchOutcome, NestedWorkflow,
+    StatusReport, WorkflowHost, message,
 };
 use workflow_state::WorkflowState;
 use workflow_state::limits::MAX_PAGE;
@@ -36,7 +37,7 @@ use super::interim_result::InterimResult;
 use super::launch::admit_task;
 use super::nesting::trimmed;
 use super::parents::{MEMORY_TIMEOUT, Parent, Parents};
-use super::{domain_error, reconcile};
+use super::{domain_error, notices, reconcile};
 
 #[derive(Debug)]
 pub struct NodeHost {
@@ -67,6 +68,7 @@ impl NodeHost {
             // Nobody has this name, and so no key is readable.
             return Ok((Some(String::new()), Vec::new()));
         };
+        let execution = acting::current(&self.services, &execution).await.map_err(failed)?;
         let authors = rights::limited(&self.services, &execution.authors).await.map_err(failed)?;
         let user = execution.datastore_user().unwrap_or(&self.services.settings.system_user);
         Ok((Some(execution.context.team_principal().unwrap_or_else(|| user.to_owned())), authors))
@@ -74,6 +76,7 @@ impl NodeHost {
 
     async fn config(&self, execution: &Execution) -> Result<Object, DomainError> {
         self.services.require(domain::Feature::WORKFLOW_CONFIG)?;
+        let execution = &*acting::current(&self.services, execution).await?;
         let authors = rights::limited(&self.services, &execution.authors).await?;
         workflow_config(&self.services, execution, &authors).await
     }
@@ -118,8 +121,7 @@ impl NodeHost {
         for lasting in launched.iter().filter(|launched| can_last(launched)) {
             let parent = self.execution(order.parent).await?;
             if parent.as_ref().is_none_or(|parent| rejects(parent, order)) {
-                let mode = parent.map(|parent| parent.cancel_mode).unwrap_or_default();
-                self.stop(lasting, mode).await.map_err(failed)?;
+                self.stop(parent.as_deref(), lasting, CancelMode::Graceful).await.map_err(failed)?;
             } else if let Some(parent) = parent.filter(|_| lasting.context.window_override().is_none()) {
                 Box::pin(self.pass_on_override(&parent, lasting)).await.map_err(failed)?;
             }
@@ -195,6 +197,8 @@ impl NodeHost {
             }
             let steps: &[Status] = match execution.status {
                 Status::Running | Status::Paused | Status::Resuming if is_pause => &[Status::Pausing],
+                // A caller can't end the pause of another team.
+                _ if execution.pause == Some(PauseOrigin::User) && execution.is_called_by_other_team() => &[],
                 Status::Paused => &[Status::Resuming],
                 Status::Pausing if !is_pause && execution.pause.is_some() => &[Status::Paused, Status::Resuming],
                 _ => &[],
@@ -232,24 +236,17 @@ impl NodeHost {
         self.state.deliver(workflow, &message).await.map(drop).map_err(domain_error)
     }
 
-    /// Cancels an execution, but not the workflows above it.
-    async fn cancel(&self, execution: Id, user: &str, mode: CancelMode) -> Result<(), DomainError> {
-        match executions::control::cancel::mark_canceled_with_mode(&self.services, execution, None, user, mode).await? {
-            CancelOutcome::Accepted(execution)
-            | CancelOutcome::AlreadyCanceled(execution)
-            // An earlier call may have failed after it had stored the status.
-            | CancelOutcome::Refused(execution) => self.store_control_request(&execution).await,
-        }
-    }
-
-    /// Returns the mode in which a request cancels the tasks of a workflow.
-    async fn cancel_mode(&self, workflow: Id, request: &ControlRequest) -> Result<CancelMode, HostError> {
-        let own = if request.is_timeout { CancelMode::Timeout } else { CancelMode::Graceful };
+    /// Returns the execution of a workflow that cancels tasks.
+    async fn canceling_parent(
+        &self,
+        workflow: Id,
+        request: &ControlRequest,
+    ) -> Result<Option<Box<Execution>>, HostError> {
         if request.operation != ControlOperation::Cancel {
-            return Ok(own);
+            return Ok(None);
         }
-        let Some(head) = self.state.head(workflow).await.map_err(failed)? else { return Ok(own) };
-        Ok(self.execution(head.execution).await?.map_or(own, |parent| parent.cancel_mode.max(own)))
+        let Some(head) = self.state.head(workflow).await.map_err(failed)? else { return Ok(None) };
+        Ok(self.execution(head.execution).await?.map(|parent| Box::new(parent.doc)))
     }
 
     /// Returns `true` if the request for an execution is still in the workflow's outbox.
@@ -257,15 +254,24 @@ impl NodeHost {
         Ok(self.state.outbox(workflow, MAX_PAGE).await.map_err(failed)?.iter().any(|entry| entry.launch.id == task))
     }
 
-    /// Stops a child execution of a workflow that is stopping.
-    async fn stop(&self, execution: &Execution, mode: CancelMode) -> Result<(), DomainError> {
-        let user = execution.user().unwrap_or(&self.services.settings.system_user);
+    /// Stops a child execution in this mode, or in that of its workflow if that is stronger.
+    async fn stop(
+        &self,
+        parent: Option<&Execution>,
+        execution: &Execution,
+        mode: CancelMode,
+    ) -> Result<(), DomainError> {
+        let mode = parent.map_or(mode, |parent| parent.cancel_mode.max(mode));
         let stopped = match execution.status {
             // The response is no longer needed.
             Status::Pending => inquiry::complete(&self.services, execution, Status::Canceled, None).await.map(drop),
             // Plain actions that are running may finish.
             Status::Running if mode == CancelMode::Graceful && !execution.action_is_workflow => Ok(()),
-            _ => self.cancel(execution.id, user, mode).await,
+            _ => match Box::pin(cancel_task(&self.services, parent, execution, mode)).await {
+                // Even if nothing has changed: an earlier call may have failed after it had stored the status.
+                Ok(canceled) => self.store_control_request(&canceled).await,
+                Err(error) => Err(error),
+            },
         };
         match stopped {
             Err(DomainError::Superseded(_) | DomainError::NotFound(_)) => Ok(()),
@@ -443,12 +449,13 @@ impl WorkflowHost for NodeHost {
     }
 
     async fn forward(&self, workflow: Id, request: &ControlRequest) -> Result<(), HostError> {
-        let mode = self.cancel_mode(workflow, request).await?;
+        let parent = self.canceling_parent(workflow, request).await?;
+        let mode = if request.is_timeout { CancelMode::Timeout } else { CancelMode::Graceful };
         self.services.direct_starts.settle().await.map_err(failed)?;
         for id in &request.executions {
             let done = match (self.execution(*id).await?, request.operation) {
                 (Some(execution), _) if execution.status.is_completed() => Ok(()),
-                (Some(execution), ControlOperation::Cancel) => self.stop(&execution, mode).await,
+                (Some(execution), ControlOperation::Cancel) => self.stop(parent.as_deref(), &execution, mode).await,
                 (Some(execution), _) => Box::pin(self.forward_pause(workflow, execution, request)).await,
                 (None, ControlOperation::Pause) => self.forward_pause_early(workflow, *id, request).await,
                 // No status of the workflow's execution would stop this task later.
@@ -463,6 +470,14 @@ impl WorkflowHost for NodeHost {
             }
         }
         Ok(())
+    }
+
+    async fn deliver_results(&self, workflow: Id) -> Result<(), HostError> {
+        notices::deliver_pending(&self.services, &*self.state, workflow).await.map_err(failed)
+    }
+
+    async fn nested_workflows(&self, workflow: Id) -> Result<Vec<NestedWorkflow>, HostError> {
+        notices::nested_workflows(&self.services, workflow).await.map_err(failed)
     }
 
     async fn result(&self, execution: Id) -> Result<Json, HostError> {

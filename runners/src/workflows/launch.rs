@@ -1,6 +1,8 @@
 //! Describes the engine's request for a task to admission.
 
 use content::registration::former_actions;
+use domain::access::acting;
+use domain::executions::record::ancestors::is_in_cleanup;
 use domain::executions::{AdmittedExecution, Task, admit};
 use domain::{DomainError, Result, Services};
 use model::{Execution, Id, Json, Object};
@@ -20,9 +22,13 @@ pub(super) async fn admit_task(
         Ok(parameters) => parameters,
         Err(reason) => return Ok(Err(LaunchOutcome::Refused(reason))),
     };
+    let parent = &*acting::current(services, parent).await?;
     let nested = order.again.as_ref().and_then(|link| link.get("input")).and_then(Value::as_object);
     let (notify, notifies) = notification(parent, order);
     let action = former_actions::resolve(services, parent, &order.action).await?;
+    if action.is_removed && order.cleanup.is_none() && !is_in_cleanup(services, parent).await? {
+        return Ok(Err(LaunchOutcome::Refused(format!("The pack of action \"{}\" was removed.", order.action))));
+    }
     let is_former = action.former.is_some();
     let task = Task {
         parent,

@@ -14,9 +14,12 @@
 
 use std::collections::BTreeSet;
 
+use domain::executions::control::cancel::cancel_task;
+use domain::executions::record::unfinished;
 use domain::executions::wait::inquiry;
 use domain::executions::{self, Outcome};
 use domain::{DomainError, Result};
+use model::execution::CancelMode;
 use model::{Execution, Id, Object, Resource, Status, Versioned};
 use serde_json::{Value, json};
 use store::{Condition, Query, StoreExt};
@@ -31,7 +34,8 @@ use super::{Workflows, domain_error};
 pub(super) const PAGE_SIZE: usize = 100;
 
 pub(super) const LOST_STATE: &str = "The workflow's state is missing, as after a restore or a failover of the workflow \
-    database. Starting again would run its tasks twice.";
+    database. Starting again would run its tasks twice. Its waiting tasks were canceled, and on_failure and finally \
+    were skipped.";
 const LOST_TASK: &str = "The execution of this task is missing, as after a restore of the store. It may have run, so it \
     isn't started again.";
 
@@ -67,7 +71,7 @@ impl Workflows {
             return Ok(false);
         };
         let Some(head) = self.head(id).await? else {
-            return Box::pin(self.reconcile_missing(before)).await.map(|()| false);
+            return Box::pin(self.reconcile_missing(before)).await;
         };
         let awaited = match awaited_executions(&*self.state, &head).await {
             // A step may have come between the reads. The engine fails a workflow that stays unreadable.
@@ -86,7 +90,7 @@ impl Workflows {
         let mut has_missed = false;
         for child in unreported {
             let Some(child) = self.services.store.read::<Execution>(child).await? else { continue };
-            for mut notice in self.notices(&child).await? {
+            for mut notice in super::notices::of_task(&self.services, &child).await? {
                 // A workflow gets each kind once, and may have ignored this one before it had launched the task again.
                 if child.status.is_completed() {
                     notice.kind = format!("{}@{}", notice.kind, head.rev);
@@ -164,9 +168,10 @@ impl Workflows {
         self.set_status(execution, status).await.map(drop)
     }
 
-    async fn reconcile_missing(&self, execution: Versioned<Execution>) -> Result<()> {
+    /// Returns `true` if the workflow has failed.
+    async fn reconcile_missing(&self, execution: Versioned<Execution>) -> Result<bool> {
         if self.has_lost_state(execution.id).await? {
-            return self.fail(execution, LOST_STATE).await;
+            return self.fail(execution, LOST_STATE).await.map(|()| true);
         }
         // In the other statuses, recovery handles it as a workflow that hasn't begun.
         if execution.status == Status::Running {
@@ -175,7 +180,7 @@ impl Workflows {
             let due = |execution: &mut Execution, now| Ok(execution.check_at.replace(now).is_none());
             executions::change_stored(&self.services, id, Some(execution), Some(rev), due).await?;
         }
-        Ok(())
+        Ok(false)
     }
 
     /// Returns `true` if an execution has children, but no workflow.
@@ -201,13 +206,20 @@ impl Workflows {
         executions::change_stored(&self.services, id, Some(execution), Some(rev), change).await
     }
 
-    /// Cancels the tasks that wait for a response, which no workflow would receive.
-    async fn cancel_inquiries(&self, workflow: Id) -> Result<()> {
-        let (query, mut after) =
-            (Query::eq("parent", workflow).and(Condition::Eq("status", Status::Pending.into())), None);
-        while let Some(page) = self.services.store.next_page::<Execution>(query.clone(), &mut after).await? {
-            for pending in page {
-                Box::pin(inquiry::complete(&self.services, &pending, Status::Canceled, None)).await?;
+    /// Cancels the tasks of a workflow that can't continue. Actions that are running may finish, and nested workflows clean up.
+    pub(super) async fn cancel_tasks(&self, workflow: Id) -> Result<()> {
+        let query = unfinished::with_status(unfinished::statuses()).and(Condition::Eq("parent", workflow.into()));
+        let (services, mut after) = (&self.services, None);
+        while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+            for task in page {
+                if task.action_is_workflow && self.has_lost_state(task.id).await? {
+                    Box::pin(self.cancel_tasks(task.id)).await?;
+                }
+                if task.status == Status::Pending {
+                    Box::pin(inquiry::complete(services, &task, Status::Canceled, None)).await?;
+                } else if task.status.is_unclaimed() || task.action_is_workflow {
+                    Box::pin(cancel_task(services, None, &task, CancelMode::Graceful)).await?;
+                }
             }
         }
         Ok(())
@@ -215,7 +227,7 @@ impl Workflows {
 
     async fn fail(&self, execution: Versioned<Execution>, reason: &str) -> Result<()> {
         note_repair(execution.id, reason);
-        self.cancel_inquiries(execution.id).await?;
+        Box::pin(self.cancel_tasks(execution.id)).await?;
         let can_end = execution.status.can_transition_to(Status::Failed) || execution.status == Status::Canceling;
         let execution = if can_end { execution.into() } else { self.set_status(execution, Status::Running).await? };
         let result = json!({"errors": [{"type": "error", "message": reason}], "output": Value::Null});

@@ -15,7 +15,7 @@ use model::{
 use serde_json::{Value, json};
 use store::StoreExt;
 use test_support::resources::{self, runner_type};
-use test_support::services::{open_store, single_node};
+use test_support::services::{cancel, open_store, single_node};
 use tokio::runtime::Handle;
 use workflow::engine::{Begin, ChainLink, ChildExecutionRequest, HostError, LaunchOutcome, StatusReport, WorkflowHost};
 use workflow::orquesta::Document;
@@ -152,7 +152,7 @@ async fn nothing_begins_below_a_canceled_workflow() {
     let (host, parent) = (bench.host(), bench.running(None).await);
     let early = order(parent.id, "early", "p.plain");
     assert_eq!(host.launch(id("w"), &early).await, Ok(LaunchOutcome::Requested));
-    executions::cancel(&bench.services, parent.id, None, "ana").await.unwrap();
+    cancel(&bench.services, parent.id, "ana").await.unwrap();
     assert_eq!(bench.read(parent.id).await.unwrap().status, Status::Canceling);
     let late = order(parent.id, "late", "p.plain");
     assert!(matches!(host.launch(id("w"), &late).await, Ok(LaunchOutcome::Refused(_))));
@@ -185,7 +185,7 @@ async fn a_lasting_execution_that_is_launched_during_a_cancellation_is_canceled(
         let parent = bench.running(None).await.id;
         let services = bench.services.clone();
         let cancel = move || {
-            let canceled = executions::cancel(&services, parent, None, "ana");
+            let canceled = cancel(&services, parent, "ana");
             tokio::task::block_in_place(|| Handle::current().block_on(canceled)).unwrap();
         };
         let bench = bench.on_each_request(cancel);
@@ -203,7 +203,7 @@ async fn a_canceled_workflow_takes_those_above_it_along() {
     for order in [&middle, &below] {
         assert_eq!(host.launch(id("w"), order).await, Ok(LaunchOutcome::Requested));
     }
-    executions::cancel(&bench.services, below.id, None, "ana").await.unwrap();
+    cancel(&bench.services, below.id, "ana").await.unwrap();
     assert_eq!(bench.read(root).await.unwrap().status, Status::Canceling);
 }
 
@@ -316,7 +316,7 @@ async fn an_answer_says_that_there_was_a_question() {
             Ok(true)
         };
         let ended = executions::update(&bench.services, execution, end).await.unwrap();
-        let told: Value = serde_json::from_str(&super::status_message(&ended, None, now()).body).unwrap();
+        let told: Value = serde_json::from_str(&super::notices::status_message(&ended, None, now()).body).unwrap();
         assert_eq!(told.get("has_waited").is_some(), has_waited, "{told}");
     }
 }
@@ -370,7 +370,7 @@ async fn a_task_that_completes_during_reconciliation_needs_no_repair() {
         std::future::poll_fn(|context| left.next().map_or(Poll::Ready(()), |_| step.as_mut().poll(context))).await;
 
         let completed = Execution { status: Status::Succeeded, ..bench.read(task).await.unwrap() };
-        let notice = super::status_message(&completed, None, now());
+        let notice = super::notices::status_message(&completed, None, now());
         if is_queued {
             bench.state.deliver(head.id, &notice).await.unwrap();
         } else {

@@ -5,10 +5,10 @@ mod options;
 mod server;
 
 use crate::common::Bed;
-use domain::executions::cancel;
 use model::Status;
 use serde_json::{Value, json};
 use server::serve;
+use test_support::services::cancel;
 
 async fn bed() -> Bed {
     let _ = rustls::crypto::ring::default_provider().install_default();
@@ -87,6 +87,6 @@ async fn failed_request_names_the_cause() {
     assert_eq!((status, &result["error"]), (Status::Failed, &json!(format!("URL \"{slow}\" is blacklisted"))));
     let requested = bed.request("core.http", json!({"url": slow})).await;
     bed.wait(requested.id, "runs", |execution| execution.status == Status::Running).await;
-    cancel(&bed.services, requested.id, None, "bob").await.unwrap();
+    cancel(&bed.services, requested.id, "bob").await.unwrap();
     assert_eq!(bed.completed(requested.id).await.status, Status::Canceled);
 }

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use crate::common::Bed;
 use domain::Settings;
-use domain::executions::cancel;
 use model::Status;
 use runners::Registry;
 use serde_json::json;
+use test_support::services::cancel;
 
 const PAGE: &str = include_str!("../../README.md");
 
@@ -35,6 +35,6 @@ async fn the_example_runs() {
     assert_eq!(result, json!({"words": {"to": 2, "be": 2, "or": 1, "not": 1}}));
     let requested = bed.request("test.count", json!({"text": "a", "patience": 600})).await;
     bed.wait(requested.id, "runs", |execution| execution.status == Status::Running).await;
-    cancel(&bed.services, requested.id, None, "ana").await.unwrap();
+    cancel(&bed.services, requested.id, "ana").await.unwrap();
     assert_eq!(bed.completed(requested.id).await.status, Status::Canceled);
 }

@@ -8,9 +8,9 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::common::Bed;
-use domain::executions::cancel;
 use model::Status;
 use serde_json::{Value, json};
+use test_support::services::cancel;
 
 /// Fake host, and a pool with actions for it.
 struct Lab {
@@ -179,7 +179,7 @@ async fn timeouts_and_cancellations_end_the_command_and_close_the_shell() {
         assert!(Instant::now() < deadline, "the command has not begun");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    cancel(&lab.bed.services, requested.id, None, "ana").await.unwrap();
+    cancel(&lab.bed.services, requested.id, "ana").await.unwrap();
     assert_eq!(lab.bed.completed(requested.id).await.status, Status::Canceled);
     while lab.events("Delete").len() < 2 {
         assert!(Instant::now() < deadline, "the shell was not deleted");

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use domain::executions::{Change, Control, ControlOutcome, control};
 use domain::{Parts, Rbac, Services, Settings};
 use model::{Execution, Id, Resource, Versioned};
 use store::{SqliteOptions, SqliteStore, Store, StoreExt};
@@ -28,4 +29,9 @@ pub async fn insert<T: Resource>(services: &Services, resource: &T) {
 /// Reads an execution, which must exist.
 pub async fn read_execution(services: &Services, id: Id) -> Versioned<Execution> {
     services.store.read::<Execution>(id).await.unwrap().unwrap()
+}
+
+/// Cancels an execution in a user's name, whatever that user's roles.
+pub async fn cancel(services: &Services, id: Id, user: &str) -> domain::Result<ControlOutcome> {
+    control(services, Control::by_system(user, id, Change::Cancel)).await
 }

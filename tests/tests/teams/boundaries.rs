@@ -20,24 +20,24 @@ async fn install(api: &Api, pack: &str, tasks: Value) -> Result<()> {
     st2(api, "pack install ./pack", &files).await.map(drop)
 }
 
-async fn change_db(admin: &Api, key: &str, value: Value) -> Result<()> {
+pub async fn change_db(admin: &Api, key: &str, value: Value) -> Result<()> {
     let mut team = admin.get("/v1/teams/db").await?;
     team[key] = value;
     expect(admin, 200, "PUT /teams/db", team).await.map(drop)
 }
 
-async fn refused(api: &Api, status: u16, request: &str, body: Value, reason: &str) -> Result<()> {
+pub async fn refused(api: &Api, status: u16, request: &str, body: Value, reason: &str) -> Result<()> {
     let fault = expect(api, status, request, body).await?;
     assert!(fault.to_string().contains(reason), "{request}: {fault}");
     Ok(())
 }
 
-async fn wait_until(api: &Api, path: &str, is_ready: fn(&Value) -> bool) -> Value {
+pub async fn wait_until(api: &Api, path: &str, is_ready: fn(&Value) -> bool) -> Value {
     eventually(path, DEADLINE, || async { api.get(&format!("/v1{path}")).await.ok().filter(is_ready) }).await
 }
 
 /// Sends a request that creates something, and returns its id.
-async fn create(api: &Api, path: &str, body: Value) -> Result<String> {
+pub async fn create(api: &Api, path: &str, body: Value) -> Result<String> {
     Ok(api.post(&format!("/v1{path}"), &body).await?["id"].as_str().context("an id")?.to_owned())
 }
 
@@ -48,7 +48,7 @@ async fn refused_in_bulk(api: &Api, change: &str, id: &str, reason: &str) -> Res
     Ok(())
 }
 
-async fn approve(api: &Api) -> Result<()> {
+pub async fn approve(api: &Api) -> Result<()> {
     expect(api, 200, &format!("POST /inquiries/{}/approve", first_id(api, "/inquiries").await), json!({}))
         .await
         .map(drop)

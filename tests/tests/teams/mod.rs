@@ -4,6 +4,7 @@ mod boundaries;
 mod deployment;
 mod every_route;
 mod guidance;
+mod nested_runs;
 
 use std::time::Duration;
 

@@ -118,7 +118,11 @@ async fn doctor_names_what_changed_safeguards_affect() -> Result<()> {
         ("fixed", "tasks: {a: {action: core.approve, input: {title: a, users: [ana], roles: [], ttl: 5}}}"),
         ("each", &format!("tasks: {{a: {{{items}, action: ops.fixed}}}}")),
         ("after", &format!("tasks: {{a: {{action: ops.fixed}}, b: {{{items}, action: core.noop}}}}")),
-        ("keys", "vars: [{st2: a}, {b: <% st2kv('system.a' + ctx(st2)) %>}]\ntasks: {a: {action: default.hers}}"),
+        (
+            "keys",
+            "vars: [{st2: a}, {b: <% st2kv('system.a' + ctx(st2)) %>}]\ntasks: {a: {action: core.echo, input: {message: a}}}",
+        ),
+        ("caller", "tasks: {a: {action: default.hers}}"),
         ("outer", "tasks: {a: {action: ops.keys, next: [{do: fail}]}}"),
     ] {
         let metadata = format!("{{name: {name}, runner_type: orquesta, entry_point: workflows/{name}.yaml}}");

@@ -2,5 +2,6 @@
 
 pub mod audit;
 pub mod credentials;
+pub mod principal;
 pub mod rbac;
 pub mod team;

@@ -7,10 +7,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::resource::{resource, unique};
-use crate::{Id, PoolName};
+use crate::{Id, PoolName, Principal};
 
-/// Start of the user name that stands for a team, and of the names of its roles.
-pub const TEAM_PREFIX: &str = "team:";
 /// Start of a member that is a group of the directory service or identity provider.
 pub const GROUP_PREFIX: &str = "group:";
 /// Recipient of an offer that stands for every team.
@@ -89,17 +87,11 @@ resource!(Team: "teams", |team| { name: Text }, [unique(&["name"])]);
 
 impl Team {
     pub fn derive_id(name: &str) -> Id {
-        Id::of_content(format!("{TEAM_PREFIX}{name}").as_bytes())
+        Id::of_content(Principal::Team(name).to_string().as_bytes())
     }
 
-    /// Returns the user name under which the team's rules, sensors and configurations act.
-    pub fn principal(&self) -> String {
-        format!("{TEAM_PREFIX}{}", self.name)
-    }
-
-    /// Returns the name of the team that a user name stands for.
-    pub fn name_of_principal(user: &str) -> Option<&str> {
-        user.strip_prefix(TEAM_PREFIX)
+    pub fn principal(&self) -> Principal<'_> {
+        Principal::Team(&self.name)
     }
 
     pub fn has_pack(&self, pack: &str) -> bool {
@@ -162,7 +154,7 @@ impl Teams {
         self.iter().find(|team| team.has_webhook(url))
     }
 
-    pub fn of_principal(&self, user: &str) -> Option<&Team> {
-        self.get(Team::name_of_principal(user)?)
+    pub fn of_principal(&self, principal: Principal<'_>) -> Option<&Team> {
+        self.get(principal.as_team()?)
     }
 }

@@ -1,19 +1,15 @@
 //! Canceling, pausing and resuming executions, and other changes of their status.
 
-use std::sync::Arc;
-
 use api::executions::{CancelExecution, ExecutionUpdate, UpdateExecution, UpdateOutcome};
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
-use bus::Event;
-use domain::executions::control::steering;
 use domain::executions::record::results::store_result;
-use domain::executions::{self, CancelOutcome};
+use domain::executions::{self, Change, Control, ControlOutcome};
 use http::StatusCode;
-use model::execution::CancelMode;
 use model::{Execution, Status, Versioned};
 use store::Query as Find;
 
+use super::change::requester;
 use super::{find, show};
 use crate::http::pages::summaries;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
@@ -23,7 +19,7 @@ impl Handler for CancelExecution {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<UpdateOutcome>> {
         let execution = ctx.check_preconditions(find(&ctx, &self.id, Permission::ExecutionStop).await?)?;
-        stop(&ctx, &execution, CancelMode::Graceful, Self::query(&ctx)?).await
+        stop(&ctx, &execution, Change::Cancel, Self::query(&ctx)?).await
     }
 }
 
@@ -38,18 +34,15 @@ async fn accepted(
 async fn stop(
     ctx: &RequestContext,
     execution: &Versioned<Execution>,
-    mode: CancelMode,
+    change: Change<'_>,
     secrets: SecretsQuery,
 ) -> Result<Response<UpdateOutcome>> {
-    // A forced cancellation skips the workflow's cleanup.
-    require_team_rights(ctx, execution, mode == CancelMode::Graceful).await?;
-    let (expected, user) = (ctx.expected(execution), &ctx.identity.user);
-    match executions::control::cancel::cancel_with_mode(ctx.services(), execution.id, expected, user, mode).await? {
-        CancelOutcome::Accepted(execution) | CancelOutcome::AlreadyCanceled(execution) => {
+    match executions::control(ctx.services(), control_request(ctx, execution, change)).await? {
+        ControlOutcome::Accepted(execution) | ControlOutcome::AlreadyCanceled(execution) => {
             tracing::info!(execution = %execution.id, status = %execution.status, "cancellation requested");
             accepted(ctx, &execution, secrets).await
         }
-        CancelOutcome::Refused(execution) => {
+        ControlOutcome::Refused(execution) => {
             Response::json(&UpdateOutcome::Rejected { faultstring: cancel_fault(&execution) })
         }
     }
@@ -70,17 +63,16 @@ impl Handler for UpdateExecution {
             return Err(ApiError::bad_request("Execution is already in completed state."));
         }
         let status = status.ok_or_else(|| ApiError::bad_request("'status' is a required property"))?;
-        let (user, secrets) = (ctx.identity.user.clone(), Self::query(&ctx)?);
+        let secrets = Self::query(&ctx)?;
         if force == Some(true) {
             if !matches!(status, Status::Canceling | Status::Canceled) {
                 return Err(ApiError::bad_request("'force' requires the status 'canceled'.").field("force"));
             }
-            ctx.services().require(domain::Feature::FORCED_CANCELLATION)?;
-            return stop(&ctx, &execution, CancelMode::Forced, secrets).await;
+            return stop(&ctx, &execution, Change::ForceCancel, secrets).await;
         }
         let finishes_cancel = execution.status == Status::Canceling && status == Status::Canceled;
         if matches!(status, Status::Canceling | Status::Canceled) && !finishes_cancel {
-            return stop(&ctx, &execution, CancelMode::Graceful, secrets).await;
+            return stop(&ctx, &execution, Change::Cancel, secrets).await;
         }
         if status == Status::Succeeded || result.is_some() {
             require_right_to_decide(&ctx, &execution)?;
@@ -96,15 +88,12 @@ impl Handler for UpdateExecution {
                 "You can cancel this execution, but not set its outcome: its action isn't your team's.",
             ));
         }
-        require_team_rights(&ctx, &execution, finishes_cancel && result.is_none()).await?;
         let finishes_pause = executions::control::pause::awaits_pause(&execution) && status == Status::Paused;
         if (finishes_cancel || finishes_pause) && is_under_way(&ctx, &execution).await? {
+            let request = control_request(&ctx, &execution, Change::Status { to: status, result: None });
+            request.require_rights(ctx.services(), &execution).await?;
             return accepted(&ctx, &execution, secrets).await;
         }
-        if matches!(status, Status::Resuming | Status::Running) {
-            executions::require_resumable(ctx.services(), &execution).await?;
-        }
-        let expected = ctx.expected(&execution);
         let result = match result {
             Some(result) => {
                 let stored = store_result(ctx.services(), &execution, result.into()).await?;
@@ -112,34 +101,25 @@ impl Handler for UpdateExecution {
             }
             None => None,
         };
-        let changed = executions::change_stored(ctx.services(), execution.id, None, expected, |execution, now| {
-            executions::apply_requested_status(execution, status, result.as_ref(), &user, now)
-        })
-        .await;
+        let request = control_request(&ctx, &execution, Change::Status { to: status, result: result.as_ref() });
+        let changed = executions::control(ctx.services(), request).await.map(ControlOutcome::into_execution);
         if let Some(result) = &result {
             result.delete_if_rejected(ctx.services(), execution.id, &changed).await;
         }
         let changed = changed?;
-        if changed.status.is_completed() {
-            // Tells the runner to stop, as the outcome is decided.
-            ctx.services().bus.publish(Arc::new(Event::Cancel { execution: changed.id }));
-        }
-        executions::request_workflow_cancel(ctx.services(), &changed).await;
         tracing::info!(execution = %changed.id, status = %changed.status, "status changed by request");
         accepted(&ctx, &changed, secrets).await
     }
 }
 
-/// Returns 403 if the change would steer the action of a team from outside.
-async fn require_team_rights(ctx: &RequestContext, execution: &Execution, only_cancels: bool) -> Result<()> {
-    let (services, user) = (ctx.services(), &ctx.identity.user);
-    if ctx.identity.is_admin() {
-        Ok(())
-    } else if only_cancels {
-        Ok(steering::require_cancel(services, user, execution).await?)
-    } else {
-        Ok(steering::require_steer(services, user, execution).await?)
-    }
+/// Returns the caller's request for a change.
+pub(crate) fn control_request<'a>(
+    ctx: &'a RequestContext,
+    execution: &Versioned<Execution>,
+    change: Change<'a>,
+) -> Control<'a> {
+    let (user, expected) = (&ctx.identity.user, ctx.expected(execution));
+    Control { requester: requester(ctx), user, execution: execution.id, expected, change }
 }
 
 /// Returns 403 if the success or result of this execution may stand for a person's decision, unless the caller is an

@@ -4,8 +4,7 @@
 use std::collections::BTreeSet;
 
 use auth::{Permission, Target};
-use model::access::team::TEAM_PREFIX;
-use model::{Execution, Key, NamePattern, Resource};
+use model::{Execution, Key, NamePattern, Principal, Resource};
 use store::{Condition, Query as Find};
 
 use crate::api::texts;
@@ -32,15 +31,15 @@ pub fn is_filtered(ctx: &RequestContext) -> bool {
     (ctx.services().settings.filter_executions || ctx.scope().is_some()) && !can_on_all(ctx, VIEW)
 }
 
-/// Returns `true` unless the filter hides a user's executions with this [governing action](Execution::governing_action).
-pub fn passes_filter(ctx: &RequestContext, action: Option<&str>, user: Option<&str>) -> bool {
-    let target = || Target { owner: user.map(str::to_owned), ..action.map(Target::action).unwrap_or_default() };
+/// Returns `true` unless the filter hides a user's executions with these [governing actions](Execution::governing_actions).
+pub fn passes_filter<'a>(ctx: &RequestContext, actions: impl Iterator<Item = &'a str>, user: Option<&str>) -> bool {
+    let target = || Target { owner: user.map(str::to_owned), ..Target::any_action(actions) };
     !is_filtered(ctx) || can_on(ctx, VIEW, &target())
 }
 
 pub fn shows(ctx: &RequestContext, execution: &Execution) -> bool {
     ctx.isolated_user().is_none_or(|user| execution.user() == Some(user))
-        && passes_filter(ctx, execution.governing_action(), execution.user())
+        && passes_filter(ctx, execution.governing_actions(), execution.user())
 }
 
 /// Returns the conditions that narrow the `given` ones to the executions that the caller sees.
@@ -74,12 +73,13 @@ pub async fn permitted(ctx: &RequestContext, permission: Permission, given: &[Co
         }
     }
     let roots = vec![Condition::Absent("parent"), Condition::In("action", actions.clone())];
-    Ok(Condition::any([started, roots, vec![Condition::In("root_action", actions)]]))
+    let tasks = vec![Condition::In("root_action", actions.clone())];
+    Ok(Condition::any([started, roots, tasks, vec![Condition::In("nested_run", actions)]]))
 }
 
 /// Returns the users on whose executions the caller has a permission, whatever the action: at most the caller and its teams.
 fn permitted_users(ctx: &RequestContext, permission: Permission) -> BTreeSet<String> {
-    let teams = ctx.identity.grants.team_scope().teams.iter().map(|team| format!("{TEAM_PREFIX}{team}"));
+    let teams = ctx.identity.grants.team_scope().teams.iter().map(|team| Principal::Team(team).to_string());
     let is_permitted =
         |user: &String| can_on(ctx, permission, &Target { owner: Some(user.clone()), ..Target::default() });
     teams.chain([ctx.identity.user.clone()]).filter(is_permitted).collect()

@@ -4,11 +4,11 @@ use api::users::{
     CheckOwnPermissions, CheckUserPermissions, OwnPermissions, PermissionCheck, PermissionChecks, PermissionDecision,
 };
 use auth::rbac::{find_reason, roles_of};
-use auth::{Permission, Target};
-use domain::DomainError;
-use domain::executions::control::steering;
+use auth::{Permission, ResourceKind, Target};
+use domain::executions::Change;
 use model::{AuditEvent, Execution};
 
+use crate::api::executions::status::control_request;
 use crate::api::trigger_instances::can_re_emit;
 use crate::auth::authorization;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
@@ -50,13 +50,10 @@ async fn is_allowed(ctx: &RequestContext, Check { permission, uid }: Check) -> R
         return Ok(true);
     }
     match uid.split_once(':') {
-        Some(("execution", id)) if permission.kind() == "execution" => {
+        Some(("execution", id)) if permission.kind() == ResourceKind::Execution => {
             let Some(execution) = lookup::by_id::<Execution>(services, id).await? else { return Ok(false) };
             if permission == Permission::ExecutionStop {
-                match steering::require_cancel(services, &ctx.identity.user, &execution).await {
-                    Err(DomainError::Forbidden(_)) => return Ok(false),
-                    checked => checked?,
-                }
+                return Ok(control_request(ctx, &execution, Change::Cancel).is_permitted(services, &execution).await?);
             }
             Ok(grants.can_on(permission, &authorization::find_target(services, &execution).await?))
         }
@@ -91,7 +88,8 @@ impl Handler for CheckUserPermissions {
         let is_enabled = ctx.gateway.options.auth.access.enabled();
         let answer = |Check { permission, uid }: &Check| {
             // Only teams have global permissions on resources.
-            let is_on_resource = !permission.is_global() || permission.is_per_pack() || permission.kind() == "inquiry";
+            let is_on_resource =
+                !permission.is_global() || permission.is_per_pack() || permission.kind() == ResourceKind::Inquiry;
             let target = uid.as_deref().filter(|_| is_on_resource).map(target);
             let reason = find_reason(&roles, *permission, target.as_ref());
             PermissionDecision { allowed: !is_enabled || reason.is_some(), reason }

@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::SYSTEM_ROLES;
-use super::permissions::{Permission, find_kind, globals};
+use super::permissions::{Permission, ResourceKind, globals};
 use super::teams::check_teams;
 
 /// Maximum size of a file in bytes.
@@ -127,7 +127,7 @@ fn check_grant(role: &str, grant: &PermissionGrant) -> Result<(), DefinitionErro
                 globals().map(Permission::as_str).collect::<Vec<_>>().join(", ")
             )));
         };
-        let grantable = find_kind(kind).map(|kind| kind.grantable()).unwrap_or_default();
+        let grantable = ResourceKind::parse(kind).map(ResourceKind::grantable).unwrap_or_default();
         if !grantable.contains(&permission) {
             let advice = if grantable.is_empty() {
                 "Check the resource_uid".to_owned()

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{NamePattern, PermissionGrant, Role};
 
-use super::permissions::{Permission, is_pack_content};
+use super::permissions::{Permission, ResourceKind};
 use super::teams::{HARMLESS_ACTIONS, TeamGrants, TeamScope, includes_role, is_team_role};
 use super::{ADMIN, OBSERVER, SYSTEM_ADMIN};
 
@@ -40,6 +40,8 @@ pub struct Target {
     pub owner: Option<String>,
     /// Team of a resource outside of packs, such as an event.
     pub team: Option<String>,
+    /// Further resources, on any of which a permission is enough.
+    pub alternatives: Vec<Self>,
 }
 
 impl Target {
@@ -61,6 +63,13 @@ impl Target {
     pub fn action(reference: &str) -> Self {
         let (pack, name) = reference.split_once('.').unwrap_or(("", reference));
         Self::in_pack("action", pack, name)
+    }
+
+    /// Creates the target for an execution, from the refs of its governing actions.
+    pub fn any_action<'a>(references: impl IntoIterator<Item = &'a str>) -> Self {
+        let mut actions = references.into_iter().map(Self::action);
+        let first = actions.next().unwrap_or_default();
+        Self { alternatives: actions.collect(), ..first }
     }
 
     /// Creates the target for a datastore key of the system scope.
@@ -204,7 +213,9 @@ impl Grants {
         if permission.is_per_pack() {
             return self.can(permission);
         }
-        (permission.kind() == "inquiry" && self.can_globally(permission)) || self.is_named(permission, target)
+        (permission.kind() == ResourceKind::Inquiry && self.can_globally(permission))
+            || self.is_named(permission, target)
+            || target.alternatives.iter().any(|other| self.can_on(permission, other))
     }
 
     /// Returns `true` if a role names the resource or its pack in a grant that implies the permission.
@@ -213,7 +224,8 @@ impl Grants {
         let sufficient = permission.implied_by();
         let holds =
             |uid: &str| self.on.get(uid).is_some_and(|held| sufficient.iter().any(|one| held.contains(one.as_str())));
-        let inherits = is_pack_content(kind) || matches!(kind, "execution" | "rule_enforcement" | "inquiry");
+        let inherits = kind.is_pack_content()
+            || matches!(kind, ResourceKind::Execution | ResourceKind::RuleEnforcement | ResourceKind::Inquiry);
         holds(&target.uid) || (inherits && target.pack.as_deref().is_some_and(holds))
     }
 

@@ -17,7 +17,7 @@ pub use apply::{Applied, ApplyError, apply, ensure_system_roles, sync_groups};
 pub use definitions::{DefinitionError, Definitions};
 pub use explain::find_reason;
 pub use grants::{Grants, Target};
-pub use permissions::Permission;
+pub use permissions::{Permission, ResourceKind};
 pub use stored::{roles_of, stored_definitions, stored_teams};
 pub use teams::TeamScope;
 pub use warnings::role_warnings;

@@ -2,15 +2,30 @@
 
 use std::fmt;
 
-/// Declares [`Permission`] and [`KINDS`] from the kinds of resources, each with its permissions and their names.
+/// Declares [`Permission`] and [`ResourceKind`] from the kinds of resources, each with its permissions and their names.
 macro_rules! permissions {
-    ($($kind:literal { $($variant:ident = $name:literal,)+ })+) => {
+    ($($kind:ident = $prefix:literal { $($variant:ident = $name:literal,)+ })+) => {
         /// A permission that this release knows. Roles and tokens store names, and unknown ones permit nothing.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum Permission { $($($variant,)+)+ }
 
-        /// All kinds, in the order in which the API lists them.
-        pub const KINDS: &[Kind] = &[$(Kind { name: $kind, permissions: &[$(Permission::$variant),+] }),+];
+        /// A kind of resource that permissions belong to.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum ResourceKind { $($kind,)+ }
+
+        impl ResourceKind {
+            /// In the order in which the API lists them.
+            pub const ALL: &[Self] = &[$(Self::$kind,)+];
+
+            /// Returns the prefix of the resources' uids.
+            pub const fn as_str(self) -> &'static str {
+                match self { $(Self::$kind => $prefix,)+ }
+            }
+
+            const fn permissions(self) -> &'static [Permission] {
+                match self { $(Self::$kind => &[$(Permission::$variant),+],)+ }
+            }
+        }
 
         impl Permission {
             pub const ALL: &[Self] = &[$($(Self::$variant,)+)+];
@@ -19,22 +34,21 @@ macro_rules! permissions {
                 match self { $($(Self::$variant => $name,)+)+ }
             }
 
-            /// Returns the name of the kind of resource that the permission belongs to.
-            pub const fn kind(self) -> &'static str {
-                match self { $($(Self::$variant)|+ => $kind,)+ }
+            pub const fn kind(self) -> ResourceKind {
+                match self { $($(Self::$variant)|+ => ResourceKind::$kind,)+ }
             }
         }
     };
 }
 
 permissions! {
-    "runner_type" {
+    RunnerType = "runner_type" {
         RunnerTypeList = "runner_type_list",
         RunnerTypeView = "runner_type_view",
         RunnerTypeModify = "runner_type_modify",
         RunnerTypeAll = "runner_type_all",
     }
-    "pack" {
+    Pack = "pack" {
         PackList = "pack_list",
         PackView = "pack_view",
         PackCreate = "pack_create",
@@ -48,13 +62,13 @@ permissions! {
         PackViewsIndexHealth = "pack_views_index_health",
         PackAll = "pack_all",
     }
-    "sensor_type" {
+    SensorType = "sensor_type" {
         SensorTypeList = "sensor_type_list",
         SensorTypeView = "sensor_type_view",
         SensorTypeModify = "sensor_type_modify",
         SensorTypeAll = "sensor_type_all",
     }
-    "action" {
+    Action = "action" {
         ActionList = "action_list",
         ActionView = "action_view",
         ActionCreate = "action_create",
@@ -64,7 +78,7 @@ permissions! {
         ActionOverrideWindow = "action_override_window",
         ActionAll = "action_all",
     }
-    "action_alias" {
+    ActionAlias = "action_alias" {
         ActionAliasList = "action_alias_list",
         ActionAliasView = "action_alias_view",
         ActionAliasCreate = "action_alias_create",
@@ -74,7 +88,7 @@ permissions! {
         ActionAliasDelete = "action_alias_delete",
         ActionAliasAll = "action_alias_all",
     }
-    "rule" {
+    Rule = "rule" {
         RuleList = "rule_list",
         RuleView = "rule_view",
         RuleCreate = "rule_create",
@@ -83,11 +97,11 @@ permissions! {
         RuleDelete = "rule_delete",
         RuleAll = "rule_all",
     }
-    "rule_enforcement" {
+    RuleEnforcement = "rule_enforcement" {
         RuleEnforcementList = "rule_enforcement_list",
         RuleEnforcementView = "rule_enforcement_view",
     }
-    "execution" {
+    Execution = "execution" {
         ExecutionList = "execution_list",
         ExecutionView = "execution_view",
         ExecutionRerun = "execution_rerun",
@@ -95,14 +109,14 @@ permissions! {
         ExecutionAll = "execution_all",
         ExecutionViewsFiltersList = "execution_views_filters_list",
     }
-    "key_value_pair" {
+    KeyValuePair = "key_value_pair" {
         KeyValuePairList = "key_value_pair_list",
         KeyValuePairView = "key_value_pair_view",
         KeyValuePairSet = "key_value_pair_set",
         KeyValuePairDelete = "key_value_pair_delete",
         KeyValuePairAll = "key_value_pair_all",
     }
-    "webhook" {
+    Webhook = "webhook" {
         WebhookList = "webhook_list",
         WebhookView = "webhook_view",
         WebhookCreate = "webhook_create",
@@ -110,12 +124,12 @@ permissions! {
         WebhookDelete = "webhook_delete",
         WebhookAll = "webhook_all",
     }
-    "timer" {
+    Timer = "timer" {
         TimerList = "timer_list",
         TimerView = "timer_view",
         TimerAll = "timer_all",
     }
-    "api_key" {
+    ApiKey = "api_key" {
         ApiKeyList = "api_key_list",
         ApiKeyView = "api_key_view",
         ApiKeyCreate = "api_key_create",
@@ -123,22 +137,22 @@ permissions! {
         ApiKeyDelete = "api_key_delete",
         ApiKeyAll = "api_key_all",
     }
-    "trace" {
+    Trace = "trace" {
         TraceList = "trace_list",
         TraceView = "trace_view",
         TraceAll = "trace_all",
     }
-    "trigger" {
+    Trigger = "trigger" {
         TriggerList = "trigger_list",
         TriggerView = "trigger_view",
         TriggerAll = "trigger_all",
     }
-    "policy_type" {
+    PolicyType = "policy_type" {
         PolicyTypeList = "policy_type_list",
         PolicyTypeView = "policy_type_view",
         PolicyTypeAll = "policy_type_all",
     }
-    "policy" {
+    Policy = "policy" {
         PolicyList = "policy_list",
         PolicyView = "policy_view",
         PolicyCreate = "policy_create",
@@ -146,58 +160,50 @@ permissions! {
         PolicyDelete = "policy_delete",
         PolicyAll = "policy_all",
     }
-    "inquiry" {
+    Inquiry = "inquiry" {
         InquiryList = "inquiry_list",
         InquiryView = "inquiry_view",
         InquiryRespond = "inquiry_respond",
         InquiryAll = "inquiry_all",
     }
-    "stream" {
+    Stream = "stream" {
         StreamView = "stream_view",
     }
-    "pool" {
+    Pool = "pool" {
         PoolList = "pool_list",
         PoolUse = "pool_use",
     }
-    "audit" {
+    Audit = "audit" {
         AuditView = "audit_view",
     }
 }
 
-/// A kind of resource.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Kind {
-    /// Prefix of the resources' uids.
-    pub name: &'static str,
-    pub permissions: &'static [Permission],
-}
+impl ResourceKind {
+    pub fn parse(name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|kind| kind.as_str() == name)
+    }
 
-impl Kind {
+    /// Returns `true` if packs contain this kind of resource: a grant on the pack then applies to it.
+    pub const fn is_pack_content(self) -> bool {
+        matches!(self, Self::Action | Self::ActionAlias | Self::Rule | Self::SensorType | Self::Policy)
+    }
+
     /// Returns the permissions that can be granted on a resource of this kind: its own, and on a pack also those for
     /// what the pack contains.
-    pub fn grantable(&self) -> Vec<Permission> {
+    pub fn grantable(self) -> Vec<Permission> {
         let is_of_content = |permission: &&Permission| {
-            self.name == "pack"
-                && is_pack_content(permission.kind())
-                && permission.kind() != "policy"
+            self == Self::Pack
+                && permission.kind().is_pack_content()
+                && permission.kind() != Self::Policy
                 && !permission.is_global()
         };
-        self.permissions.iter().chain(Permission::ALL.iter().filter(is_of_content)).copied().collect()
+        self.permissions().iter().chain(Permission::ALL.iter().filter(is_of_content)).copied().collect()
     }
 }
 
-pub fn find_kind(name: &str) -> Option<&'static Kind> {
-    KINDS.iter().find(|kind| kind.name == name)
-}
-
-/// Returns all global permissions, in the order of [`KINDS`].
+/// Returns all global permissions, in the order of their kinds.
 pub fn globals() -> impl Iterator<Item = Permission> {
     Permission::ALL.iter().copied().filter(|permission| permission.is_global())
-}
-
-/// Returns `true` if packs contain this kind of resource: a grant on the pack then applies to it.
-pub fn is_pack_content(kind: &str) -> bool {
-    matches!(kind, "action" | "action_alias" | "rule" | "sensor_type" | "policy")
 }
 
 impl Permission {
@@ -207,7 +213,7 @@ impl Permission {
 
     /// Returns the name without the kind: `view` for `action_view`.
     fn verb(self) -> &'static str {
-        &self.as_str()[self.kind().len() + 1..]
+        &self.as_str()[self.kind().as_str().len() + 1..]
     }
 
     /// Returns `true` if the permission is granted without a resource, and only so.
@@ -263,11 +269,11 @@ impl Permission {
             Self::RuleEnforcementView => return Self::RuleView.implied_by(),
             _ => {}
         }
-        let of_kind = find_kind(self.kind()).into_iter().flat_map(|kind| kind.permissions).copied();
+        let of_kind = self.kind().permissions().iter().copied();
         let verbs: &[&str] = match (self.kind(), self.verb()) {
-            ("runner_type" | "pack", _) => &[],
-            ("key_value_pair", "view") => return of_kind.collect(),
-            (kind, "view") if is_pack_content(kind) => &["create", "modify", "delete", "execute", "mute", "all"],
+            (ResourceKind::RunnerType | ResourceKind::Pack, _) => &[],
+            (ResourceKind::KeyValuePair, "view") => return of_kind.collect(),
+            (kind, "view") if kind.is_pack_content() => &["create", "modify", "delete", "execute", "mute", "all"],
             _ => &["all"],
         };
         of_kind.filter(|other| *other == self || verbs.contains(&other.verb())).collect()
@@ -275,7 +281,7 @@ impl Permission {
 
     /// Describes the permission in one line, for `GET /rbac/permission_types`.
     pub fn describe(self) -> String {
-        let (verb, name) = (self.verb().replace('_', " "), self.kind().replace('_', " "));
+        let (verb, name) = (self.verb().replace('_', " "), self.kind().as_str().replace('_', " "));
         match verb.as_str() {
             "list" => format!("List every {name}."),
             "override window" => format!("Start one {name} outside its window."),
@@ -304,15 +310,15 @@ mod tests {
 
     #[test]
     fn the_tables_fit_each_other() {
-        for kind in KINDS {
-            for &permission in kind.permissions {
-                assert_eq!(permission.kind(), kind.name);
-                assert_eq!(Permission::parse(&format!("{}_{}", kind.name, permission.verb())), Some(permission));
+        for &kind in ResourceKind::ALL {
+            for &permission in kind.permissions() {
+                assert_eq!(permission.kind(), kind);
+                assert_eq!(Permission::parse(&format!("{}_{}", kind.as_str(), permission.verb())), Some(permission));
                 assert!(!permission.describe().is_empty());
                 assert!(permission.is_global() || !permission.implied_by().is_empty(), "{permission}");
             }
-            for permission in &kind.grantable()[kind.permissions.len()..] {
-                assert!(is_pack_content(permission.kind()), "{permission}");
+            for permission in &kind.grantable()[kind.permissions().len()..] {
+                assert!(permission.kind().is_pack_content(), "{permission}");
                 assert!(!permission.is_global(), "{permission}");
             }
         }

@@ -3,7 +3,7 @@
 use model::{Id, PermissionGrant, Role};
 use proptest::prelude::*;
 
-use super::permissions::{KINDS, globals};
+use super::permissions::{ResourceKind, globals};
 use super::{Grants, Permission, Target, find_reason};
 
 fn permission() -> impl Strategy<Value = Permission> {
@@ -12,7 +12,7 @@ fn permission() -> impl Strategy<Value = Permission> {
 
 /// Uses few names, so that grants and targets often match.
 fn uid() -> impl Strategy<Value = String> {
-    let kinds = prop::sample::select(KINDS.iter().map(|kind| kind.name).collect::<Vec<_>>());
+    let kinds = prop::sample::select(ResourceKind::ALL.iter().map(|kind| kind.as_str()).collect::<Vec<_>>());
     (kinds, "[ab]", "[xy]").prop_map(|(kind, pack, name)| match kind {
         "pack" => format!("pack:{pack}"),
         kind => format!("{kind}:{pack}:{name}"),
@@ -70,7 +70,7 @@ proptest! {
             prop_assert!(permission.is_global() || permission == Permission::InquiryAll);
             prop_assert!(given.iter().any(|grant| grant.resource_uid.is_none()));
         }
-        if grants.can_on(permission, &target) && permission.kind() != "inquiry" && !(permission.is_per_pack() && grants.can(permission)) {
+        if grants.can_on(permission, &target) && permission.kind() != ResourceKind::Inquiry && !(permission.is_per_pack() && grants.can(permission)) {
             let names: Vec<&str> = permission.implied_by().into_iter().map(Permission::as_str).collect();
             let named = given.iter().any(|grant| {
                 let uid = grant.resource_uid.as_deref();

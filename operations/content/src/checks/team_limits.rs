@@ -29,7 +29,7 @@ impl<'a> TeamLimits<'a> {
 
     /// Fails unless the team may run the action.
     pub fn check_action(&self, action: &str) -> Result<()> {
-        let grants = Grants::from_roles(&team_roles(self.teams, &self.team.principal(), &[]));
+        let grants = Grants::from_roles(&team_roles(self.teams, &self.team.principal().to_string(), &[]));
         if grants.can_on(Permission::ActionExecute, &Target::action(action)) {
             return Ok(());
         }

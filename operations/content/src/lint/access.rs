@@ -1,9 +1,9 @@
 //! Checks against the teams, roles and keys of an installation, for what would otherwise fail only at run time.
 
 use api::file_schemas::FileKind;
+use auth::rbac::teams::names_team;
 use domain::executions::wait::inquiry;
 use domain::{Result, Services};
-use model::access::team::TEAM_PREFIX;
 use model::schema::ChoiceSource;
 use model::{Role, Teams};
 use serde_json::Value;
@@ -83,7 +83,7 @@ impl Run {
         let mut asked = Vec::new();
         for (input, place) in inputs {
             let roles = input["roles"].as_array().into_iter().flatten().filter_map(Value::as_str);
-            let literal = roles.filter(|role| role.starts_with(TEAM_PREFIX) && !role.contains(['{', '<']));
+            let literal = roles.filter(|role| names_team(role) && !role.contains(['{', '<']));
             asked.extend(literal.map(|role| (role.to_owned(), place.clone())));
         }
         asked

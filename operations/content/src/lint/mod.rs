@@ -202,7 +202,7 @@ impl Run {
         }
         Budget::within(|| choices::check_actions(&source, &known, &mut findings));
         workflows::check(&source, &workflows, &known, &mut findings);
-        policies::check_deadlocks(&source, &workflows, &mut findings);
+        policies::check_workflows(&source, &workflows, &mut findings);
         shell::check(&source, &workflows, &known, &mut findings);
         let findings = findings.locate(&source.files);
         Report { pack: source.files.dir.name, findings, unchecked_packs: known.unchecked.into_iter().collect() }

@@ -25,12 +25,30 @@ pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {
     }
     check_restrictions(&policy.content["parameters"], &policy.place.at("parameters"), findings);
     let Some(reference) = policy.content["resource_ref"].as_str() else { return };
+    if let Some(prefix) = reference.strip_suffix('*') {
+        return check_pattern(policy, prefix, known, findings);
+    }
     let Some(action) = known.resolve_action(reference, &policy.place.at("resource_ref"), findings) else { return };
     let signature = Signature { action: reference, parameters: known.parameters(action) };
     // An action without parameters accepts any.
     let attributes = policy.content["parameters"]["attributes"].as_array().filter(|_| !signature.parameters.is_empty());
     for name in attributes.into_iter().flatten().filter_map(Value::as_str) {
         signature.check_name(name, &policy.place.at("parameters.attributes"), findings);
+    }
+}
+
+/// Reports a pattern that has no effect.
+fn check_pattern(policy: &Metadata, prefix: &str, known: &Known, findings: &mut Findings) {
+    let place = policy.place.at("resource_ref");
+    if policy.text("/policy_type") != model::Policy::WINDOW {
+        findings.error(Code::UnknownAction, place, "Only a window can cover a pattern of actions.");
+    } else if let Some((pack, start)) = prefix.split_once('.')
+        && known
+            .packs
+            .get(pack)
+            .map_or(known.is_installation, |pack| !pack.actions.keys().any(|name| name.starts_with(start)))
+    {
+        findings.warning(Code::UnknownAction, place, format!("No action matches \"{prefix}*\"."));
     }
 }
 
@@ -47,8 +65,9 @@ fn check_restrictions(parameters: &Value, place: &Place, findings: &mut Findings
     }
 }
 
-/// Reports policies that make a workflow wait for a permit that it holds itself, further up.
-pub fn check_deadlocks(source: &PackSource, workflows: &BTreeMap<String, Workflow>, findings: &mut Findings) {
+/// Reports policies that make a workflow wait for a permit that it holds itself, further up, and those that can keep
+/// a cleanup from running.
+pub fn check_workflows(source: &PackSource, workflows: &BTreeMap<String, Workflow>, findings: &mut Findings) {
     let definition = |action: &Metadata| {
         let reference = format!("{}.{}", source.files.dir.name, action.text("/name"));
         Some((reference, workflows.get(&layout::entry_point(action)?)?))
@@ -59,20 +78,42 @@ pub fn check_deadlocks(source: &PackSource, workflows: &BTreeMap<String, Workflo
         // With attributes, the inner call usually needs another permit.
         let delays =
             policy.text("/policy_type") == "action.concurrency" && policy.text("/parameters/action") != "cancel";
-        if delays && policy.content["enabled"] != false && runs_itself(action, &by_action) {
+        if delays && policy.content["enabled"] != false && called_by(action, &by_action).contains(action) {
             let message = format!("\"{action}\" runs itself, so it can wait forever for a permit that it holds.");
             findings.warning(Code::PolicyDeadlock, policy.place.at("resource_ref"), message);
         }
     }
+    for call in workflows.values().flat_map(|workflow| &workflow.calls).filter(|call| call.is_cleanup) {
+        let mut actions = called_by(&call.action, &by_action);
+        actions.insert(&call.action);
+        for policy in source.of_kind(FileKind::Policy).filter(|policy| can_block(policy, &actions)) {
+            let message = format!(
+                "The policy \"{}\" can keep this cleanup task from running. Put the policy on the workflow, or clean up \
+                 with another action.",
+                policy.text("/name")
+            );
+            findings.warning(Code::BlockedCleanup, call.action_place.clone(), message);
+        }
+    }
 }
 
-fn runs_itself(action: &str, workflows: &HashMap<String, &Workflow>) -> bool {
+/// Returns `true` if a policy can cancel one of the actions, or delay it until a window opens.
+fn can_block(policy: &Metadata, actions: &HashSet<&str>) -> bool {
+    let covered = policy.text("/resource_ref");
+    (policy.text("/policy_type") == domain::executions::wait::window::POLICY
+        || policy.text("/parameters/action") == "cancel")
+        && policy.content["enabled"] != false
+        && actions.iter().any(|action| covered == *action || model::Policy::pattern_covers(covered, action))
+}
+
+/// Returns the actions that a workflow runs, directly or through others of the pack.
+fn called_by<'a>(action: &'a str, workflows: &HashMap<String, &'a Workflow>) -> HashSet<&'a str> {
     let (mut unvisited, mut called) = (vec![action], HashSet::new());
     while let Some(caller) = unvisited.pop() {
         let calls = workflows.get(caller).into_iter().flat_map(|workflow| &workflow.calls);
         unvisited.extend(calls.map(|call| call.action.as_str()).filter(|callee| called.insert(*callee)));
     }
-    called.contains(action)
+    called
 }
 
 /// Reports an unknown type, and parameters that the type rejects. Returns `false` if both are valid.

@@ -32,7 +32,9 @@ impl Review<'_> {
         let (grants, mut workflows) = (Grants::from_roles([role]), Vec::new());
         for permission in [Permission::ExecutionView, Permission::ExecutionStop] {
             let is_granted = |action: &str| grants.can_on(permission, &Target::action(action));
-            workflows.extend(self.graph.callers_of(is_granted).into_iter().filter(|workflow| !is_granted(workflow)));
+            // A grant on a workflow also applies where it is nested.
+            let is_lost = |action: &str| is_granted(action) && !self.graph.workflows.contains_key(action);
+            workflows.extend(self.graph.callers_of(is_lost).into_iter().filter(|workflow| !is_granted(workflow)));
         }
         workflows.sort();
         workflows.dedup();

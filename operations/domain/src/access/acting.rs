@@ -1,13 +1,16 @@
 //! The identity of a team's content. Its maintainers write it, so it has the team's rights, whoever starts it.
 
-use model::{ExecutionContext, Rule, Team};
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use model::{Execution, ExecutionContext, Principal, Rule, Team, Teams};
 use serde_json::Value;
 
 use crate::{DomainError, Result, Services};
 
 /// Returns the user name of the team that has a pack.
 pub async fn principal_of_pack(services: &Services, pack: &str) -> Result<Option<String>> {
-    Ok(services.rbac.teams().await?.of_pack(pack).map(Team::principal))
+    Ok(services.rbac.teams().await?.of_pack(pack).map(|team| team.principal().to_string()))
 }
 
 /// Returns the operating-system user of the team that has a pack.
@@ -28,4 +31,49 @@ pub async fn os_user_of_execution(services: &Services, context: &ExecutionContex
 pub fn owner(services: &Services, rule: &Rule) -> Option<String> {
     let user = rule.context.get("user").and_then(Value::as_str);
     user.filter(|user| *user != services.settings.system_user).map(str::to_owned)
+}
+
+/// Returns the team that now has the pack for which an execution acts as another one.
+fn successor<'a>(teams: &'a Teams, execution: &Execution) -> Option<&'a Team> {
+    let former = execution.context.server.acting_team.as_deref()?;
+    // Beyond the root, a client has written the contexts.
+    let levels = execution.context.levels().take(execution.depth.saturating_add(1));
+    let levels = levels.take_while(|level| level.server.acting_team.as_deref() == Some(former));
+    let of_action = levels.filter_map(|level| level.pack.as_deref()).find_map(|pack| teams.of_pack(pack));
+    let rule = execution.cause.as_ref().filter(|_| execution.context.requester() == Some(Principal::Team(former)));
+    of_action.or_else(|| teams.of_ref(&rule?.rule_ref)).filter(|team| team.name != former)
+}
+
+/// Lets an execution act as the present team of its pack, after its team was renamed or the pack has moved. Returns
+/// `false` if nothing changes.
+pub fn follow_pack(teams: &Teams, execution: &mut Execution) -> bool {
+    let (Some(team), Some(former)) = (successor(teams, execution), execution.context.server.acting_team.get().cloned())
+    else {
+        return false;
+    };
+    if execution.calling_team() == Some(former.as_str())
+        && let Some(parent) = execution.context.parent.get_mut()
+    {
+        Arc::make_mut(parent).server.acting_team.set(team.name.as_str());
+    }
+    execution.context.server.acting_team.set(team.name.as_str());
+    let authors = execution.authors.iter_mut().chain(&mut execution.notify_authors);
+    for name in authors.chain(execution.context.user.get_mut()) {
+        if Principal::parse(name) == Principal::Team(&former) {
+            *name = team.principal().to_string();
+        }
+    }
+    true
+}
+
+/// Like [`follow_pack`], for an execution that is only read.
+pub async fn current<'a>(services: &Services, execution: &'a Execution) -> Result<Cow<'a, Execution>> {
+    let mut current = Cow::Borrowed(execution);
+    if execution.context.server.acting_team.is_present() {
+        let teams = services.rbac.teams().await?;
+        if successor(&teams, execution).is_some() {
+            follow_pack(&teams, current.to_mut());
+        }
+    }
+    Ok(current)
 }

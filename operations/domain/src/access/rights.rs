@@ -30,6 +30,11 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
         self.is_admin(user).await
     }
 
+    /// Returns `true` if the user may cancel, pause and resume the execution, as far as teams allow.
+    async fn can_stop_execution(&self, _: &Services, user: &str, _execution: &model::Execution) -> Result<bool> {
+        self.is_admin(user).await
+    }
+
     /// Returns `true` if the user may view the pack with this ref, and so its configuration.
     async fn can_view_pack(&self, user: &str, _pack: &str) -> Result<bool> {
         self.is_admin(user).await
@@ -53,6 +58,9 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
         Ok(false)
     }
 
+    /// Drops what it has cached.
+    fn refresh(&self) {}
+
     async fn teams(&self) -> Result<Arc<Teams>> {
         Ok(Arc::default())
     }
@@ -69,6 +77,13 @@ pub enum Rbac {
 impl Rbac {
     pub fn is_on(&self) -> bool {
         matches!(self, Self::On(_))
+    }
+
+    /// Makes the next decisions read the store.
+    pub(crate) fn refresh(&self) {
+        if let Self::On(rights) = self {
+            rights.refresh();
+        }
     }
 
     /// Returns the teams that are in effect: none if RBAC is off.

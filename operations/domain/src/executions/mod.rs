@@ -5,7 +5,7 @@
 //! | [`admit`](mod@admit) | checks a request, and stores the execution | the API, rules, workflows, retries |
 //! | [`wait`] | decides when it may start | the scheduler |
 //! | [`run`] | claims it, stores its result, and follows up | the runner pool, the workflow engine, the post-run role |
-//! | [`control`] | cancels, pauses and resumes it | the API, rules, workflows |
+//! | [`control`](mod@control) | cancels, pauses and resumes it | the API, rules, workflows |
 //! | [`show`] | presents it, with its secrets masked | the API, the stream |
 //!
 //! All stages share the stored [`record`], and the [`pools`] of nodes that run executions.
@@ -23,8 +23,7 @@ use std::sync::Arc;
 use model::{Execution, Versioned};
 
 pub use admit::{AdmittedExecution, Call, Requester, Rerun, RerunOptions, RuleFiring, Task, admit, request, submit};
-pub use control::cancel::{CancelOutcome, cancel, mark_canceled, request_workflow_cancel};
-pub use control::pause::{apply_requested_status, pause, require_resumable, resume};
+pub use control::{Change, Control, ControlOutcome, control};
 pub use record::update::{change_stored, set_error, update};
 pub use run::claim::{
     add_mistral_workflow, can_restart_workflow, claim, claim_and_finish, detach_from_runner, invalidate_claim,

@@ -11,7 +11,7 @@ use crate::access::rights;
 use crate::datastore::DatastoreCaller;
 use crate::executions::{AdmittedExecution, RuleFiring, admit};
 use crate::rendering::render_for;
-use crate::triggers::ownership::{lacks_use, owner_of};
+use crate::triggers::ownership::{is_only_for_team, lacks_use, owner_of};
 use crate::{DomainError, Result, Services};
 
 /// The rules that receive an event: those without a team, and those of the teams that it reaches.
@@ -30,7 +30,7 @@ impl<'a> Audience<'a> {
     }
 
     pub fn includes(&self, rule: &Rule) -> bool {
-        let Some(team) = self.teams.of_pack(&rule.pack) else { return true };
+        let Some(team) = self.teams.of_pack(&rule.pack) else { return !is_only_for_team(self.instance) };
         self.trigger.as_ref().is_some_and(|trigger| {
             owner_of(&self.teams, trigger, self.instance).reaches(&team.name)
                 && !lacks_use(&self.teams, team, &trigger.type_ref, &trigger.parameters)

@@ -1,6 +1,6 @@
 //! The owner of an event, which decides who sees it and whose rules receive it.
 
-use model::{Execution, Object, Scope, Team, Teams, Trigger, TriggerInstance};
+use model::{Execution, Object, Principal, Scope, Team, Teams, Trigger, TriggerInstance};
 use serde_json::Value;
 use store::StoreExt;
 
@@ -37,6 +37,12 @@ pub fn owner_of<'a>(teams: &'a Teams, trigger: &Trigger, instance: &'a TriggerIn
     instance.team.as_deref().map_or_else(|| owner_of_trigger(teams, trigger), EventOwner::Team)
 }
 
+/// Returns `true` for the failure of a team's action inside a caller's workflow. Rules without a team don't receive it,
+/// because they get that of the whole run.
+pub fn is_only_for_team(instance: &TriggerInstance) -> bool {
+    instance.trigger == FAILURE_TRIGGER && instance.payload.get("parent").is_some()
+}
+
 /// Returns the owner of those of a trigger's events that don't name a team.
 pub fn owner_of_trigger<'a>(teams: &'a Teams, trigger: &Trigger) -> EventOwner<'a> {
     let (team, otherwise) = match trigger.type_ref.as_str() {
@@ -58,10 +64,10 @@ pub fn lacks_use(teams: &Teams, team: &Team, type_ref: &str, parameters: &Object
         && !team.uses.iter().any(|used| used.matches(type_ref))
 }
 
-/// Returns the team of the governing action, or else the team whose rule or code has started the execution.
+/// Returns the team of the innermost governing action that has one, or else the team whose rule or code has started the execution.
 pub fn team_of_execution<'a>(teams: &'a Teams, execution: &Execution) -> Option<&'a Team> {
-    let of_action = execution.governing_action().and_then(|action| teams.of_ref(action));
-    of_action.or_else(|| teams.of_principal(execution.user()?))
+    let of_action = execution.governing_actions().rev().find_map(|action| teams.of_ref(action));
+    of_action.or_else(|| teams.of_principal(execution.context.requester()?))
 }
 
 /// Returns the team that answers an inquiry. An action's approvals stay with its team, also inside the workflow of another.
@@ -108,6 +114,6 @@ async fn execution(services: &Services, id: &Value) -> Result<Option<Box<Executi
 fn team_of_key<'a>(teams: &'a Teams, pair: &Value) -> Option<&'a Team> {
     match Scope::parse(pair["scope"].as_str()?)? {
         Scope::System => teams.of_key(pair["name"].as_str()?),
-        Scope::User => teams.of_principal(pair["user"].as_str()?),
+        Scope::User => teams.of_principal(Principal::parse(pair["user"].as_str()?)),
     }
 }

@@ -453,6 +453,7 @@ impl WorkflowInstance for Chain {
                     self.distrust_result(current.node.clone());
                 }
             }
+            MessageBody::CanceledByPolicy { .. } => {}
             MessageBody::Held => {
                 if self.status == Status::Pausing && self.awaited().contains(&source) {
                     self.status = Status::Paused;

@@ -40,6 +40,16 @@ pub trait WorkflowHost: Send + Sync + Debug {
     /// inquiries; plain actions run to completion.
     async fn forward(&self, workflow: Id, request: &ControlRequest) -> Result<(), HostError>;
 
+    /// Puts the results of a workflow's executions into its inbox, if they have completed without reaching it.
+    async fn deliver_results(&self, _workflow: Id) -> Result<(), HostError> {
+        Ok(())
+    }
+
+    /// Returns unfinished workflows below this one, each after its parent.
+    async fn nested_workflows(&self, _workflow: Id) -> Result<Vec<NestedWorkflow>, HostError> {
+        Ok(Vec::new())
+    }
+
     /// Returns the result of an execution whose message doesn't contain it.
     async fn result(&self, execution: Id) -> Result<Json, HostError>;
 
@@ -70,6 +80,13 @@ pub trait WorkflowHost: Send + Sync + Debug {
         future.await;
         Ok(GuardOutcome::Done(()))
     }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct NestedWorkflow {
+    pub id: Id,
+    /// Set if it is part of the outer workflow's cleanup, and a user has paused it.
+    pub holds_cleanup: bool,
 }
 
 /// Temporary error of the system around the engine.

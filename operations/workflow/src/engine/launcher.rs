@@ -7,7 +7,7 @@ use futures::{FutureExt as _, StreamExt as _, stream};
 use model::{GuardOutcome, Id, Timestamp};
 use workflow_state::OutboxEntry;
 
-use super::storage::{Loader, is_order};
+use super::storage::{Loader, is_order, is_timer};
 use super::{ChildExecutionRequest, Effect, Engine, HostError, LaunchOutcome, Result, message};
 
 /// Maximum number of launches that are carried out before they are removed from the outbox.
@@ -37,7 +37,15 @@ impl Engine {
         for entry in leased {
             by_workflow.entry(entry.workflow).or_default().push(entry.launch);
         }
-        for (workflow, launches) in by_workflow {
+        for (workflow, mut launches) in by_workflow {
+            if launches.iter().any(is_timer) {
+                let is_ready = Box::pin(self.catch_up(workflow)).await.unwrap_or_else(|error| {
+                    tracing::warn!(%workflow, %error, "postponing a timer");
+                    false
+                });
+                // Timers that stay in the outbox are leased again.
+                launches.retain(|launch| is_ready || !is_timer(launch));
+            }
             self.launch_all(workflow, &launches, Launcher::Relay).await?;
         }
         Ok(found)

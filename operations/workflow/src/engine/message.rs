@@ -64,6 +64,11 @@ pub enum MessageBody {
     UntrustedResult,
     /// An execution won't start until the workflow is resumed. Engines of earlier releases drop this message.
     Held,
+    /// A policy has canceled an execution below a child workflow. Engines of earlier releases drop this message.
+    CanceledByPolicy {
+        policy: String,
+        reason: String,
+    },
 }
 
 /// Reason why a completed execution hasn't done its work. Without one, its action counts as having run.
@@ -134,6 +139,11 @@ pub fn refused(execution: Id, reason: &str, known: bool, at: Timestamp) -> Messa
 /// Reports that the result of an execution may contain untrusted text. It must be delivered before the result.
 pub fn untrusted_result(execution: Id, attempt: u32, at: Timestamp) -> Message {
     message(execution, attempt, "untrusted-result", &MessageBody::UntrustedResult, at)
+}
+
+/// Reports that a policy has canceled an execution below a child workflow. It must be delivered before the child's status.
+pub fn canceled_by_policy(execution: Id, policy: String, reason: String, at: Timestamp) -> Message {
+    message(execution, 1, "canceled-by-policy", &MessageBody::CanceledByPolicy { policy, reason }, at)
 }
 
 /// Reports that an execution won't start until the workflow is resumed. `occasion` must differ for each pause.

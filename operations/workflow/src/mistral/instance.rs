@@ -384,6 +384,7 @@ impl WorkflowInstance for Instance {
                 }
                 self.handle_control_request(operation);
             }
+            MessageBody::CanceledByPolicy { .. } => {}
             MessageBody::Held => {
                 let is_busy = self.running.get(&source).is_some_and(|execution| execution.waits.is_none());
                 if self.control == Control::Pause && is_busy {
@@ -411,6 +412,7 @@ impl WorkflowInstance for Instance {
             MessageBody::Control { .. }
             | MessageBody::Timer { .. }
             | MessageBody::UntrustedResult
+            | MessageBody::CanceledByPolicy { .. }
             | MessageBody::Held => false,
         };
         if is_over && self.running.remove(&source).is_some() {

@@ -53,6 +53,15 @@ pub struct Cleanup {
     pub sections: Vec<SectionRun>,
     /// Set once the workflow's execution is being canceled.
     pub is_canceled: bool,
+    /// Set once a policy has canceled a main task. No person knows of that, so it counts as a failure.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_canceled_by_policy: bool,
+    /// Hosts that haven't confirmed the end of a task's command.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub may_still_run_on: BTreeSet<String>,
+    /// Time of the next step that shows whether the engine can work. An outage delays it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checkpoint: Option<Timestamp>,
     /// Set by a forced cancellation.
     pub is_skipped: bool,
     /// Set if a section hasn't succeeded, once all are done.

@@ -142,7 +142,8 @@ async fn pause_holds_the_cleanup_before_its_deadline_begins() {
     assert_eq!(run.active(), "");
     assert_eq!(run.status(), Paused);
     run.control(Resume).await;
-    run.pass(3_599).await;
+    run.pass_minutes(59).await;
+    run.pass(59).await;
     assert_eq!(run.canceled(), "");
     run.pass(1).await;
     assert_eq!(run.canceled(), "undo");
@@ -220,4 +221,28 @@ async fn paused_workflow_shows_its_timeout() {
     run.pass(5).await;
     assert_eq!(run.status(), Paused);
     assert!(run.result()["errors"][0]["message"].as_str().unwrap().contains("the status timeout"));
+}
+
+#[tokio::test]
+async fn pause_of_a_running_cleanup_stops_its_timeout() {
+    let mut run = failed_rollout().await;
+    run.control(Pause).await;
+    run.set("undo", Succeeded).await;
+    run.pass_minutes(70).await;
+    run.control(Resume).await;
+    run.pass_minutes(59).await;
+    assert_eq!([run.active(), run.canceled()], ["verify", ""]);
+    run.pass_minutes(1).await;
+    assert_eq!(run.canceled(), "verify");
+}
+
+#[tokio::test]
+async fn outage_uses_up_a_tenth_of_the_cleanup_timeout() {
+    let mut run = failed_rollout().await;
+    run.pass(7_200).await;
+    run.set("undo", Succeeded).await;
+    run.pass_minutes(53).await;
+    assert_eq!([run.active(), run.canceled()], ["verify", ""]);
+    run.pass_minutes(1).await;
+    assert_eq!(run.canceled(), "verify");
 }

@@ -117,6 +117,13 @@ impl Run {
         self.send(|execution, at| message::rerun(execution, Rerun { tasks, ..Rerun::default() }, at)).await;
     }
 
+    /// Lets time pass while the engine works. With [`Self::pass`], it does nothing until the end.
+    pub async fn pass_minutes(&self, minutes: u64) {
+        for _ in 0..minutes {
+            self.pass(60).await;
+        }
+    }
+
     pub async fn pass(&self, seconds: u64) {
         let later = self.clock.now().saturating_add(Duration::from_secs(seconds));
         *self.clock.0.lock() = later;

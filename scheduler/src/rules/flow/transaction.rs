@@ -7,7 +7,7 @@ use std::time::Duration;
 use budget::Budget;
 use domain::cluster::jobs::JobDocument;
 use domain::executions::record::unfinished;
-use domain::executions::{AdmittedExecution, cancel, submit};
+use domain::executions::{AdmittedExecution, Change, Control, control, submit};
 use domain::rules::flow_control::brakes::{Brake, Brakes, count_execution, rate_of};
 use domain::rules::flow_control::decider::{CHANGED, Decider, Decision, Outcome, discard, next_deadline, undo_start};
 use domain::rules::flow_control::events::{EventReader, FiringRequest, StoredInstance};
@@ -234,7 +234,7 @@ impl<'a> Transaction<'a> {
 pub(super) async fn cancel_marked(services: &Services, key: &RuleKey) -> Result<()> {
     for active in &key.state.active {
         if active.is_canceled {
-            match Box::pin(cancel(services, active.id, None, &key.rule.uid)).await {
+            match Box::pin(control(services, Control::by_system(&key.rule.uid, active.id, Change::Cancel))).await {
                 Ok(_) | Err(DomainError::NotFound(_)) => {}
                 Err(error) => return Err(error),
             }

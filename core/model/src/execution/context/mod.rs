@@ -13,6 +13,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Deserializer};
 
 use self::members::{Members, json_struct};
+use crate::Principal;
 use crate::resource::Object;
 use crate::resource::id::Id;
 
@@ -206,9 +207,14 @@ impl ExecutionContext {
         std::iter::successors(Some(self), |context| context.parent.as_deref())
     }
 
-    /// Returns the user name of the team that the execution acts as.
+    /// Returns the user or team for whom the execution runs.
+    pub fn requester(&self) -> Option<Principal<'_>> {
+        self.user.as_deref().map(Principal::parse)
+    }
+
+    /// Returns the stored name of the team that the execution acts as.
     pub fn team_principal(&self) -> Option<String> {
-        self.server.acting_team.as_deref().map(|team| format!("{}{team}", crate::access::team::TEAM_PREFIX))
+        self.server.acting_team.as_deref().map(|team| Principal::Team(team).to_string())
     }
 
     /// Returns the user whose datastore keys templates read: `key_user`, else `api_user`, else `user`.

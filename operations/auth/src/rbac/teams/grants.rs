@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{NamePattern, PermissionGrant};
+use model::{NamePattern, PermissionGrant, Principal};
 
 use crate::rbac::{Permission, Target};
 
@@ -20,8 +20,8 @@ pub struct TeamScope {
 
 impl TeamScope {
     fn add(&mut self, uid: &str) {
+        self.teams.extend(Principal::parse(uid).as_team().map(str::to_owned));
         match uid.split_once(':') {
-            Some(("team", name)) => self.teams.insert(name.to_owned()),
             Some(("pack", name)) => self.packs.insert(name.to_owned()),
             Some(("pool", name)) => self.pools.insert(name.to_owned()),
             Some(("key_value_pair", key)) => key.split_once(':').is_some_and(|(_, name)| self.keys.insert(name.into())),
@@ -32,13 +32,41 @@ impl TeamScope {
     }
 }
 
+/// The resources that a uid stands for in the role of a team.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Resources {
+    OfTeam(String),
+    /// Those whose owner has this stored name.
+    OfOwner(String),
+    /// Those with a matching uid, or in the pack with this one.
+    Named(NamePattern),
+}
+
+impl Resources {
+    fn parse(uid: &str) -> Self {
+        match (Principal::parse(uid).as_team(), uid.strip_prefix("user:")) {
+            (Some(team), _) => Self::OfTeam(team.to_owned()),
+            (None, Some(owner)) => Self::OfOwner(owner.to_owned()),
+            (None, None) => Self::Named(uid.into()),
+        }
+    }
+
+    fn contains(&self, target: &Target) -> bool {
+        match self {
+            Self::OfTeam(team) => target.team.as_ref() == Some(team),
+            Self::OfOwner(owner) => target.owner.as_ref() == Some(owner),
+            Self::Named(uid) => uid.matches(&target.uid) || target.pack.as_deref() == Some(uid.as_str()),
+        }
+    }
+}
+
 /// Unlike in other roles, a uid can be a pattern, and no permission implies another: permission to run a shared action
 /// gives none on the executions that others have started.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TeamGrants {
     global: BTreeSet<String>,
-    /// The uids on which a permission is granted, by its name.
-    on: BTreeMap<String, BTreeSet<NamePattern>>,
+    /// The resources on which a permission is granted, by its name.
+    on: BTreeMap<String, BTreeSet<Resources>>,
     pub scope: TeamScope,
 }
 
@@ -48,7 +76,7 @@ impl TeamGrants {
         let Some(uid) = grant.resource_uid.as_deref() else { return self.global.extend(names) };
         self.scope.add(uid);
         for name in names {
-            self.on.entry(name).or_default().insert(uid.into());
+            self.on.entry(name).or_default().insert(Resources::parse(uid));
         }
     }
 
@@ -61,10 +89,6 @@ impl TeamGrants {
     }
 
     pub fn has_on(&self, permission: Permission, target: &Target) -> bool {
-        self.on.get(permission.as_str()).into_iter().flatten().any(|uid| match uid.as_str().split_once(':') {
-            Some(("team", team)) => target.team.as_deref() == Some(team),
-            Some(("user", user)) => target.owner.as_deref() == Some(user),
-            _ => uid.matches(&target.uid) || target.pack.as_deref() == Some(uid.as_str()),
-        })
+        self.on.get(permission.as_str()).into_iter().flatten().any(|granted| granted.contains(target))
     }
 }

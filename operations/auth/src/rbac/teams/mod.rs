@@ -9,5 +9,5 @@ pub(super) use grants::TeamGrants;
 pub use grants::TeamScope;
 pub use release::check_released_packs;
 pub(super) use roles::{HARMLESS_ACTIONS, group_assignments, includes_role, is_team_role};
-pub use roles::{member_roles, named_members, team_roles};
+pub use roles::{member_roles, named_members, names_team, team_roles};
 pub use validation::check_teams;

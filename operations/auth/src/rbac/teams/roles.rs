@@ -1,7 +1,7 @@
 //! The roles that stand for membership in a team, named `team:NAME:LEVEL`.
 
-use model::access::team::{GROUP_PREFIX, TEAM_PREFIX};
-use model::{NamePattern, PermissionGrant, Role, RoleAssignment, Team, Teams};
+use model::access::team::GROUP_PREFIX;
+use model::{NamePattern, PermissionGrant, Principal, Role, RoleAssignment, Team, Teams};
 
 use crate::rbac::Permission::{self, *};
 use crate::rbac::Target;
@@ -122,9 +122,9 @@ pub fn team_roles(teams: &Teams, user: &str, assignments: &[RoleAssignment]) -> 
         true => assignments.iter().any(|row| row.is_remote && row.source == *member),
         false => member == user,
     };
-    let level_in = |team: &Team| match Team::name_of_principal(user) {
-        Some(name) => (name == team.name).then_some(Level::Automation),
-        None => Level::OF_MEMBERS.into_iter().find(|level| level.members(team).iter().any(is_user)),
+    let level_in = |team: &Team| match Principal::parse(user) {
+        Principal::Team(name) => (name == team.name).then_some(Level::Automation),
+        Principal::User(_) => Level::OF_MEMBERS.into_iter().find(|level| level.members(team).iter().any(is_user)),
     };
     teams.iter().filter_map(|team| Some(role(teams, team, level_in(team)?, user))).collect()
 }
@@ -143,7 +143,9 @@ fn role(teams: &Teams, team: &Team, level: Level, user: &str) -> Role {
 fn uids(on: On, teams: &Teams, team: &Team, user: &str) -> Vec<String> {
     match on {
         On::Global => Vec::new(),
-        On::Content => team.packs.iter().map(|pack| Target::pack(pack).uid).chain([team.principal()]).collect(),
+        On::Content => {
+            team.packs.iter().map(|pack| Target::pack(pack).uid).chain([team.principal().to_string()]).collect()
+        }
         On::Keys => team.keys.iter().map(|name| Target::system_key(name.as_str()).uid).collect(),
         On::Webhooks => team.webhooks.iter().map(|url| Target::webhook(url.as_str()).uid).collect(),
         On::Pools => team.pools.iter().map(model::PoolName::uid).collect(),
@@ -175,14 +177,19 @@ pub fn named_members(teams: &Teams) -> Vec<(&str, String)> {
 
 /// Returns `true` for the role of a membership. Stored roles with such a name are never system roles.
 pub fn is_team_role(role: &Role) -> bool {
-    role.system && role.name.starts_with(TEAM_PREFIX)
+    role.system && names_team(&role.name)
+}
+
+/// Returns `true` if the name of a role begins with that of a team, which needn't exist.
+pub fn names_team(role: &str) -> bool {
+    Principal::parse(role).is_team()
 }
 
 /// Returns `true` if both are roles of one team, and `held` is at least the level of `wanted`.
 pub fn includes_role(held: &str, wanted: &str) -> bool {
     fn parse(role: &str) -> Option<(&str, usize)> {
-        let (team, level) = role.strip_prefix(TEAM_PREFIX)?.split_once(':')?;
-        Some((team, Level::OF_MEMBERS.iter().position(|known| known.as_str() == level)?))
+        let (team, level) = role.rsplit_once(':')?;
+        Some((Principal::parse(team).as_team()?, Level::OF_MEMBERS.iter().position(|known| known.as_str() == level)?))
     }
     parse(held).zip(parse(wanted)).is_some_and(|((team, rank), (other, lowest))| team == other && rank <= lowest)
 }

@@ -1,7 +1,7 @@
 //! Checks of teams: each by itself, and that nothing belongs to two of them.
 
-use model::access::team::{ALL_TEAMS, GROUP_PREFIX, TEAM_PREFIX};
-use model::{NamePattern, PoolName, Team, Teams};
+use model::access::team::{ALL_TEAMS, GROUP_PREFIX};
+use model::{NamePattern, PoolName, Principal, Team, Teams};
 
 use crate::rbac::DefinitionError;
 
@@ -89,7 +89,7 @@ fn check_patterns(team: &Team) -> Check {
 
 fn check_members(team: &Team) -> Check {
     let is_invalid = |member: &&String| {
-        member.starts_with(TEAM_PREFIX)
+        Principal::parse(member).is_team()
             // Several names in one text. A distinguished name has commas too.
             || (member.contains(',') && !member.contains('=') && !member.starts_with(GROUP_PREFIX))
             || matches!(member.strip_prefix(GROUP_PREFIX).unwrap_or(member).trim(), "" | "*")

@@ -4,10 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use model::{Execution, Team};
+use model::{Execution, Principal};
 use serde_json::Value;
 
 use super::{ExecutionRequest, Origin, ParameterSource};
+use crate::access::acting;
 use crate::services::catalog::Plan;
 use crate::{Denial, Rbac, Result, Services};
 
@@ -21,7 +22,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
     let Rbac::On(rights) = &services.rbac else { return Ok(()) };
     let context = &mut request.context;
     if !context.server.acting_team.is_present()
-        && let Some(name) = context.user.as_deref().and_then(Team::name_of_principal)
+        && let Some(name) = context.requester().and_then(Principal::as_team).map(str::to_owned)
     {
         context.server.acting_team.set(name);
     }
@@ -33,7 +34,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
     if let Some(team) = team {
         context.server.acting_team.set(team.name.as_str());
         // Whoever may try a draft could also save it as the team's.
-        request.draft_authors = vec![team.principal()];
+        request.draft_authors = vec![team.principal().to_string()];
     }
     if teams.is_empty() || request.origin == Origin::Retry {
         return Ok(());
@@ -49,7 +50,9 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
         for writer in writers {
             let (action, parameter) = (request.action.clone(), parameter.to_owned());
             match team {
-                Some(team) if *writer != team.principal() && !rights.can_modify(writer, &action).await? => {
+                Some(team)
+                    if Principal::parse(writer) != team.principal() && !rights.can_modify(writer, &action).await? =>
+                {
                     return Err(Denial::TeamParameter { team: team.name.clone(), action, parameter }.into());
                 }
                 None if starts_process && rights.has_only_as_harmless(writer, &action).await? => {
@@ -92,11 +95,14 @@ pub(super) async fn require_rerun(
 ) -> Result<()> {
     let Rbac::On(rights) = &services.rbac else { return Ok(()) };
     let teams = rights.teams().await?;
+    let original = acting::current(services, original).await?;
     let Some(team) = original.context.server.acting_team.as_deref().and_then(|name| teams.get(name)) else {
         return Ok(());
     };
     let is_own_action = teams.of_ref(&original.action).is_some_and(|owner| owner.name == team.name);
-    if user == team.principal() || (is_own_action && (original.parent.is_none() || original.secrets.is_none())) {
+    if Principal::parse(user) == team.principal()
+        || (is_own_action && (original.parent.is_none() || original.secrets.is_none()))
+    {
         return Ok(());
     }
     for all_actions in team.packs.iter().map(|pack| format!("{pack}.*")) {

@@ -10,7 +10,7 @@ use crate::executions::pools::PoolRequest;
 use crate::secrets::masking::SecretTexts;
 use crate::{Result, Services};
 
-/// The party whose rights permit a call or a re-run.
+/// The party whose rights permit a call, a re-run, or the control of an execution.
 #[derive(Debug, Clone)]
 pub enum Requester {
     /// The user needs `action_execute`.

@@ -66,6 +66,7 @@ pub(crate) struct ExecutionRequest {
     pub parent: Option<Id>,
     /// For a task: the ref of the outermost workflow.
     pub root_action: Option<String>,
+    pub nested_runs: Vec<String>,
     pub root_key: Option<KeyLink>,
     /// Number of workflows above the execution.
     pub depth: usize,

@@ -116,6 +116,7 @@ impl<'a> Task<'a> {
             notify_authors,
             parent: Some(parent.id),
             root_action: Some(parent.root_action.as_ref().unwrap_or(&parent.action).clone()),
+            nested_runs: parent.nested_runs.clone(),
             root_key: parent.key_link(),
             depth,
             workflow_execution: self.workflow_execution,

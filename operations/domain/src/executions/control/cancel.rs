@@ -7,54 +7,42 @@ use model::execution::CancelMode;
 use model::{Execution, Id, ResultValue, Status, Versioned};
 use serde_json::json;
 
+use super::{ControlOutcome, steering};
 use crate::executions::StoredExecution;
 use crate::executions::record::ancestors::{Ancestor, ancestors, controlling_ancestors};
 use crate::executions::record::update::{advance, change_stored};
 use crate::executions::wait::approval;
 use crate::{Result, Services};
 
-#[derive(Debug, Clone)]
-pub enum CancelOutcome {
-    /// Canceled at once, or canceling because it is running.
-    Accepted(StoredExecution),
-    AlreadyCanceled(StoredExecution),
-    /// The execution's status doesn't allow a cancellation.
-    Refused(StoredExecution),
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Cancellation<'a> {
+    pub user: &'a str,
+    pub mode: CancelMode,
+    /// The user whose rights decide which nested workflows can be forced.
+    pub limited_user: Option<&'a str>,
+}
+
+impl<'a> Cancellation<'a> {
+    pub const fn graceful(user: &'a str) -> Self {
+        Self { user, mode: CancelMode::Graceful, limited_user: None }
+    }
+
+    /// Cancels an execution, but not the workflows above it.
+    pub async fn store_and_forward(self, services: &Services, id: Id, expected: Option<u64>) -> Result<ControlOutcome> {
+        let canceled = store(services, id, expected, self).await?;
+        if let ControlOutcome::Accepted(execution) = &canceled {
+            request_workflow_cancel(services, execution).await;
+        }
+        Ok(canceled)
+    }
 }
 
 /// Passes a pause, resume or cancel request on to a workflow. The execution's status already records it, so recovery
 /// repeats the call if it fails now.
-pub async fn request_workflow_cancel(services: &Services, execution: &Versioned<Execution>) {
+pub(crate) async fn request_workflow_cancel(services: &Services, execution: &Versioned<Execution>) {
     if let Err(error) = services.forward_control_request(execution).await {
         tracing::warn!(execution = %execution.id, %error, "the request will be delivered to the workflow later");
     }
-}
-
-/// Cancels an execution for `user`. A running one becomes `canceling` and its runner is notified; others become
-/// `canceled` at once. Fails with [`DomainError::Superseded`](crate::DomainError::Superseded) if the execution doesn't
-/// have the expected revision.
-///
-/// For an Orquesta workflow within other workflows, the root workflow is canceled too, and with it all of them.
-pub async fn cancel(services: &Services, id: Id, expected: Option<u64>, user: &str) -> Result<CancelOutcome> {
-    cancel_with_mode(services, id, expected, user, CancelMode::Graceful).await
-}
-
-/// Like [`cancel`]. A workflow that is `canceling` already accepts a stronger mode.
-pub async fn cancel_with_mode(
-    services: &Services,
-    id: Id,
-    expected: Option<u64>,
-    user: &str,
-    mode: CancelMode,
-) -> Result<CancelOutcome> {
-    let canceled = cancel_and_forward(services, id, expected, user, mode).await?;
-    if let CancelOutcome::Accepted(execution) = &canceled
-        && execution.is_orquesta()
-        && let Some(root) = root_of(services, execution).await?
-    {
-        cancel_and_forward(services, root, None, user, mode).await?;
-    }
-    Ok(canceled)
 }
 
 /// Returns the root of the workflows that the execution belongs to.
@@ -68,35 +56,50 @@ pub(crate) async fn is_below_stopped_workflow(services: &Services, execution: &E
     Ok(controlling_ancestors(services, execution).await?.iter().any(Ancestor::is_stopped))
 }
 
-/// Like [`cancel`], but doesn't cancel the workflows above the execution.
-async fn cancel_and_forward(
-    services: &Services,
-    id: Id,
-    expected: Option<u64>,
-    user: &str,
-    mode: CancelMode,
-) -> Result<CancelOutcome> {
-    let canceled = mark_canceled_with_mode(services, id, expected, user, mode).await?;
-    if let CancelOutcome::Accepted(execution) = &canceled {
-        request_workflow_cancel(services, execution).await;
-    }
-    Ok(canceled)
-}
-
-/// Stores the cancellation of one execution and notifies its runner. If it is a workflow, the caller passes the request
+/// Cancels a task for its workflow, which may have been deleted. If the task is a workflow too, the caller passes the request
 /// on to the engine.
-pub async fn mark_canceled(services: &Services, id: Id, expected: Option<u64>, user: &str) -> Result<CancelOutcome> {
-    mark_canceled_with_mode(services, id, expected, user, CancelMode::Graceful).await
+///
+/// The caller of a team's workflow can do no more than cancel it gracefully, as in a run of its own.
+pub async fn cancel_task(
+    services: &Services,
+    workflow: Option<&Execution>,
+    task: &Execution,
+    mode: CancelMode,
+) -> Result<StoredExecution> {
+    let limited_user = workflow.and_then(|workflow| workflow.forced_by.as_deref());
+    let is_spared = task.action_is_workflow
+        && match (mode, limited_user) {
+            (CancelMode::Timeout, _) => task.is_called_by_other_team(),
+            (CancelMode::Forced, Some(user)) if task.is_called_from_outside() => {
+                !steering::is_granted(steering::require_steer(services, user, task).await)?
+            }
+            (CancelMode::Forced | CancelMode::Graceful, _) => false,
+        };
+    let user = task.user().unwrap_or(&services.settings.system_user);
+    let cancellation = if is_spared { Cancellation::graceful(user) } else { Cancellation { user, mode, limited_user } };
+    store(services, task.id, None, cancellation).await.map(ControlOutcome::into_execution)
 }
 
-/// Like [`mark_canceled`], with the mode in which a workflow cancels its tasks.
-pub async fn mark_canceled_with_mode(
+/// Cancels an execution that has lost its purpose before it started.
+pub(crate) async fn mark_canceled(
     services: &Services,
     id: Id,
     expected: Option<u64>,
     user: &str,
-    mode: CancelMode,
-) -> Result<CancelOutcome> {
+) -> Result<ControlOutcome> {
+    store(services, id, expected, Cancellation::graceful(user)).await
+}
+
+/// Stores the cancellation of one execution. A running one becomes `canceling` and its runner is notified; others become
+/// `canceled` at once. One that is `canceling` already accepts a stronger mode.
+async fn store(
+    services: &Services,
+    id: Id,
+    expected: Option<u64>,
+    cancellation: Cancellation<'_>,
+) -> Result<ControlOutcome> {
+    let Cancellation { user, mode, limited_user } = cancellation;
+    let forced_by = limited_user.filter(|_| mode == CancelMode::Forced);
     let message = match mode {
         CancelMode::Timeout => "Action canceled, because a task or workflow above it timed out.",
         CancelMode::Graceful | CancelMode::Forced => "Action canceled by user.",
@@ -111,7 +114,7 @@ pub async fn mark_canceled_with_mode(
         }
         if execution.status == Status::Canceling && mode > execution.cancel_mode {
             accepted = true;
-            execution.cancel_mode = mode;
+            (execution.cancel_mode, execution.forced_by) = (mode, forced_by.map(Box::from));
             return Ok(true);
         }
         accepted = execution.status.is_cancelable();
@@ -119,7 +122,7 @@ pub async fn mark_canceled_with_mode(
             return Ok(false);
         }
         // No runner has claimed the execution, and from now on none can.
-        let is_unclaimed = matches!(execution.status, Status::Requested | Status::Scheduled | Status::Delayed);
+        let is_unclaimed = execution.status.is_unclaimed();
         // The children of a paused workflow have to be canceled with it.
         let waits = matches!(execution.status, Status::Pausing | Status::Paused | Status::Resuming);
         let runs = execution.status == Status::Running
@@ -128,7 +131,7 @@ pub async fn mark_canceled_with_mode(
         let to = if runs { Status::Canceling } else { Status::Canceled };
         execution.result = Some(ResultValue::Inline(json!({"message": message, "user": user})));
         execution.context.cancelled_by.set(user);
-        execution.cancel_mode = mode;
+        (execution.cancel_mode, execution.forced_by) = (mode, forced_by.map(Box::from));
         advance(execution, to, now)?;
         if to == Status::Canceling && is_unclaimed {
             advance(execution, Status::Canceled, now)?;
@@ -141,8 +144,12 @@ pub async fn mark_canceled_with_mode(
     .await?;
     if !accepted {
         let already = execution.status == Status::Canceled;
-        return Ok(if already { CancelOutcome::AlreadyCanceled(execution) } else { CancelOutcome::Refused(execution) });
+        return Ok(if already {
+            ControlOutcome::AlreadyCanceled(execution)
+        } else {
+            ControlOutcome::Refused(execution)
+        });
     }
     services.bus.publish(Arc::new(Event::Cancel { execution: id }));
-    Ok(CancelOutcome::Accepted(execution))
+    Ok(ControlOutcome::Accepted(execution))
 }

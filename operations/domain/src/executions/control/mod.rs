@@ -1,5 +1,9 @@
-//! Canceling, pausing and resuming.
+//! Canceling, pausing and resuming. Each request passes [`control`], which checks its requester; the functions that carry
+//! it out are private. A workflow stops its own tasks with [`cancel::cancel_task`].
 
 pub mod cancel;
 pub mod pause;
+mod request;
 pub mod steering;
+
+pub use request::{Change, Control, ControlOutcome, control};

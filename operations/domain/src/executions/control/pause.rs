@@ -1,38 +1,46 @@
 //! Pausing and resuming workflows. The execution's status records the request, and the workflow engine carries it out.
 
+use std::sync::Arc;
+
+use bus::Event;
 use model::execution::PauseOrigin;
-use model::{Execution, Id, Status, Timestamp, WorkflowLanguage};
-use store::StoreExt;
+use model::{Execution, Status, Timestamp, WorkflowLanguage};
 
 use super::cancel::request_workflow_cancel;
+use super::{Change, Control};
+use crate::executions::StoredExecution;
 use crate::executions::record::results::StoredResult;
-use crate::executions::record::update::update;
+use crate::executions::record::update::change_stored;
 use crate::executions::wait::{approval, hold, inquiry};
 use crate::{DomainError, Result, Services};
 
-/// Pauses a workflow for `user`. Repeating the request changes nothing.
-pub async fn pause(services: &Services, id: Id, user: &str) -> Result<()> {
-    let changed = update(services, id, |execution, now| mark_pausing(execution, user, now)).await?;
-    request_workflow_cancel(services, &changed).await;
-    Ok(())
-}
-
-/// Resumes a workflow for `user`. Repeating the request changes nothing.
-pub async fn resume(services: &Services, id: Id, user: &str) -> Result<()> {
-    if let Some(workflow) = services.store.read::<Execution>(id).await? {
-        require_resumable(services, &workflow).await?;
+/// Stores a requested status, and tells the execution's runner or workflow.
+pub(super) async fn set_status(
+    services: &Services,
+    request: &Control<'_>,
+    execution: &Execution,
+    to: Status,
+    result: Option<&StoredResult>,
+) -> Result<StoredExecution> {
+    if matches!(to, Status::Resuming | Status::Running) {
+        require_resumable(services, execution).await?;
     }
-    let changed = update(services, id, |execution, now| match execution.status {
-        Status::Resuming => Ok(false),
-        _ => mark_resuming(execution, user, now),
-    })
-    .await?;
+    let changed =
+        change_stored(services, execution.id, None, request.expected, |execution, now| match request.change {
+            Change::Resume if execution.status == Status::Resuming => Ok(false),
+            _ => apply_requested_status(execution, to, result, request.user, now),
+        })
+        .await?;
+    if changed.status.is_completed() {
+        // Tells the runner to stop, as the outcome is decided.
+        services.bus.publish(Arc::new(Event::Cancel { execution: changed.id }));
+    }
     request_workflow_cancel(services, &changed).await;
-    Ok(())
+    Ok(changed)
 }
 
 /// Fails if a user has paused a workflow above this one, or if it is paused only because it waits for an inquiry.
-pub async fn require_resumable(services: &Services, workflow: &Execution) -> Result<()> {
+async fn require_resumable(services: &Services, workflow: &Execution) -> Result<()> {
     if let Some(above) = hold::find_pause(services, workflow.parent).await? {
         return Err(DomainError::Invalid(format!(
             "The execution belongs to workflow {}, which was paused. Resume that workflow instead.",
@@ -50,7 +58,7 @@ pub async fn require_resumable(services: &Services, workflow: &Execution) -> Res
 }
 
 /// Applies a status and a result that a client has requested. Returns `false` if there is nothing to do.
-pub fn apply_requested_status(
+fn apply_requested_status(
     execution: &mut Execution,
     to: Status,
     result: Option<&StoredResult>,

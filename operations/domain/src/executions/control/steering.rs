@@ -1,49 +1,70 @@
-//! Limits on steering the run of a team's action. Callers from outside the team may start it, cancel it and re-run it as
-//! a whole. Anything else could get around the approvals and pauses with which the team guards it.
-
-use std::collections::BTreeMap;
+//! Limits on steering the run of a team's action, on its own or inside any workflow. Callers from outside the team may
+//! start it, cancel it and re-run it as a whole. Anything else could get around the approvals, pauses and cleanup with
+//! which the team guards it.
 
 use model::Execution;
-use store::StoreExt;
 
-use crate::{Denial, Rbac, Result, Services};
+use crate::executions::record::ancestors::ancestors;
+use crate::{Denial, DomainError, Rbac, Result, Services};
 
-/// Fails unless the user may pause or resume the execution, set its status, or re-run it from tasks.
+/// A run of a team's action, with the team's further actions below it. Permission on a workflow covers its tasks.
+struct TeamRun {
+    team: String,
+    action: String,
+    /// Set if the run begins with the execution in question, and not above it.
+    is_whole: bool,
+}
+
+/// Fails unless the user may pause, resume or force-cancel the execution, or re-run it from tasks.
 pub async fn require_steer(services: &Services, user: &str, execution: &Execution) -> Result<()> {
-    require_insider(services, user, Some(&execution.action), execution).await
+    require_insider(services, user, team_runs(services, execution).await?.first()).await
 }
 
-/// Fails unless the user may cancel the execution, which steers the workflows above it.
-pub async fn require_cancel(services: &Services, user: &str, execution: &Execution) -> Result<()> {
-    require_insider(services, user, None, execution).await
+/// Fails unless the user may cancel the execution: as its owner, or as the caller of a whole run.
+pub(super) async fn require_cancel(services: &Services, user: &str, execution: &Execution) -> Result<()> {
+    let runs = team_runs(services, execution).await?;
+    match require_insider(services, user, runs.first()).await {
+        Err(DomainError::Forbidden(_)) if runs[0].is_whole => require_insider(services, user, runs.get(1)).await,
+        checked => checked,
+    }
 }
 
-/// Checks `action` and the workflows above the execution. The outermost action of each team decides, because permission
-/// on a workflow covers its tasks.
-async fn require_insider(services: &Services, user: &str, action: Option<&str>, execution: &Execution) -> Result<()> {
-    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
-    let teams = rights.teams().await?;
+/// Fails unless the user may set the execution's outcome, on which all workflows above it rely.
+pub(super) async fn require_decide(services: &Services, user: &str, execution: &Execution) -> Result<()> {
+    for run in team_runs(services, execution).await? {
+        require_insider(services, user, Some(&run)).await?;
+    }
+    Ok(())
+}
+
+/// Turns a denial into `false`.
+pub(super) fn is_granted(checked: Result<()>) -> Result<bool> {
+    match checked {
+        Err(DomainError::Forbidden(_)) => Ok(false),
+        checked => checked.map(|()| true),
+    }
+}
+
+/// Returns the runs that an execution belongs to, the innermost first.
+async fn team_runs(services: &Services, execution: &Execution) -> Result<Vec<TeamRun>> {
+    let (teams, mut runs) = (services.rbac.teams().await?, Vec::<TeamRun>::new());
     if teams.is_empty() {
-        return Ok(());
+        return Ok(runs);
     }
-    let (mut actions, mut parent) = (Vec::from_iter(action.map(str::to_owned)), execution.parent);
-    for _ in 0..services.settings.max_workflow_depth {
-        let Some(id) = parent else { break };
-        let Some(above) = services.store.read::<Execution>(id).await? else { break };
-        parent = above.parent;
-        actions.push(above.doc.action);
+    let above = ancestors(services, execution.parent).await?.into_iter().map(|workflow| workflow.action);
+    for (level, action) in std::iter::once(execution.action.clone()).chain(above).enumerate() {
+        let Some(team) = teams.of_ref(&action) else { continue };
+        runs.pop_if(|inner| inner.team == team.name);
+        runs.push(TeamRun { team: team.name.clone(), action, is_whole: level == 0 });
     }
-    let mut outermost = BTreeMap::new();
-    for action in actions {
-        if let Some(team) = teams.of_ref(&action) {
-            outermost.insert(team.name.clone(), action);
-        }
-    }
-    for (team, action) in outermost {
-        // An offer may have been withdrawn since the execution began.
-        if !rights.can_execute(user, &action).await? || rights.has_only_as_shared(user, &action).await? {
-            return Err(Denial::TeamSteering { team, action }.into());
-        }
+    Ok(runs)
+}
+
+async fn require_insider(services: &Services, user: &str, run: Option<&TeamRun>) -> Result<()> {
+    let (Rbac::On(rights), Some(TeamRun { team, action, .. })) = (&services.rbac, run) else { return Ok(()) };
+    // An offer may have been withdrawn since the execution began.
+    if !rights.can_execute(user, action).await? || rights.has_only_as_shared(user, action).await? {
+        return Err(Denial::TeamSteering { team: team.clone(), action: action.clone() }.into());
     }
     Ok(())
 }

@@ -9,10 +9,11 @@ use crate::{Result, Services};
 
 /// The fields of a workflow's execution that decide whether its tasks may go on. Each task reads them, and the others
 /// may be large.
-#[derive(Debug, Clone, Copy, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 pub(crate) struct Ancestor {
     pub id: Id,
     pub status: Status,
+    pub action: String,
     parent: Option<Id>,
     pause: Option<PauseOrigin>,
     #[serde(default)]
@@ -21,8 +22,9 @@ pub(crate) struct Ancestor {
     context: AncestorContext,
 }
 
-#[derive(Debug, Clone, Copy, Default, Deserialize)]
+#[derive(Debug, Clone, Default, Deserialize)]
 struct AncestorContext {
+    acting_team: Option<String>,
     #[serde(default)]
     orquesta: AncestorTask,
 }
@@ -37,26 +39,43 @@ impl Ancestor {
         self.status == Status::Canceling || self.status.is_completed()
     }
 
+    pub fn team(&self) -> Option<&str> {
+        self.context.acting_team.as_deref()
+    }
+
+    const fn is_cleanup_task(&self) -> bool {
+        self.context.orquesta.cleanup.is_some()
+    }
+
     pub fn is_paused_by_user(&self) -> bool {
         self.pause == Some(PauseOrigin::User)
     }
 }
 
-fn is_cleanup_task(execution: &Execution) -> bool {
-    execution.context.server.orquesta.get().is_some_and(|task| task.cleanup.is_present())
+/// Returns `true` for a cleanup task, and for everything below one.
+pub async fn is_in_cleanup(services: &Services, execution: &Execution) -> Result<bool> {
+    Ok(execution.is_cleanup_task()
+        || ancestors(services, execution.parent).await?.iter().any(Ancestor::is_cleanup_task))
 }
 
-/// Returns the workflows above a task that can hold or stop it. A cleanup task, and everything below it, runs although the
-/// workflows above it are being canceled, unless that is forced.
+/// Returns the workflows above a task that can hold or stop it.
+///
+/// A cleanup task, and everything below it, stops only when its own workflow has completed, or for a forced cancellation.
+/// One from outside the workflow's team counts once it has been passed on, which depends on its user's rights.
 pub(crate) async fn controlling_ancestors(services: &Services, task: &Execution) -> Result<Vec<Ancestor>> {
     let mut above = ancestors(services, task.parent).await?;
-    let mut is_cleanup = is_cleanup_task(task);
-    above.retain(|workflow| {
-        let is_exempt =
-            is_cleanup && workflow.status == Status::Canceling && workflow.cancel_mode != CancelMode::Forced;
-        is_cleanup |= workflow.context.orquesta.cleanup.is_some();
-        !is_exempt
-    });
+    let mut cleanup_tasks = std::iter::once(task.is_cleanup_task()).chain(above.iter().map(Ancestor::is_cleanup_task));
+    let Some(owner) = cleanup_tasks.position(|is_cleanup| is_cleanup).filter(|owner| *owner < above.len()) else {
+        return Ok(above);
+    };
+    let outer = above.split_off(owner);
+    let in_team = outer.iter().take_while(|workflow| workflow.team() == outer[0].team()).count();
+    let controls = |(level, workflow): &(usize, Ancestor)| {
+        !workflow.is_stopped()
+            || (*level == 0 && workflow.status.is_completed())
+            || (*level < in_team && workflow.cancel_mode == CancelMode::Forced)
+    };
+    above.extend(outer.into_iter().enumerate().filter(controls).map(|(_, workflow)| workflow));
     Ok(above)
 }
 
@@ -71,9 +90,18 @@ pub(crate) async fn ancestors(services: &Services, mut parent: Option<Id>) -> Re
             // The store repairs or reports the document.
             Err(_) => {
                 let execution = document.into_resource::<Execution>()?.doc;
-                let orquesta = AncestorTask { cleanup: is_cleanup_task(&execution).then_some(IgnoredAny) };
-                let Execution { status, parent, pause, cancel_mode, .. } = execution;
-                Ancestor { id, status, parent, pause, cancel_mode, context: AncestorContext { orquesta } }
+                let orquesta = AncestorTask { cleanup: execution.is_cleanup_task().then_some(IgnoredAny) };
+                let acting_team = execution.context.server.acting_team.get().cloned();
+                let Execution { status, action, parent, pause, cancel_mode, .. } = execution;
+                Ancestor {
+                    id,
+                    status,
+                    action,
+                    parent,
+                    pause,
+                    cancel_mode,
+                    context: AncestorContext { acting_team, orquesta },
+                }
             }
         };
         parent = ancestor.parent;

@@ -1,5 +1,7 @@
 //! Executions as users see them.
 
+pub mod failure;
 pub mod fault;
+pub mod file_names;
 pub mod mask;
 pub mod view;

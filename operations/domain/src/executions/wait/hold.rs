@@ -9,11 +9,11 @@ use bus::Queue;
 use model::{Execution, Id, Resource, Status, Timestamp, Versioned};
 use store::Query;
 
-use crate::executions::StoredExecution;
 use crate::executions::control::cancel::mark_canceled;
 use crate::executions::record::ancestors::{Ancestor, ancestors, controlling_ancestors};
 use crate::executions::record::update::{advance, update};
 use crate::executions::run::rule_keys::canceling_rule;
+use crate::executions::{Change, Control, StoredExecution, control};
 use crate::{DomainError, Result, Services};
 
 /// Recovery checks a held task after this time, in case its release was lost. Each check is a write.
@@ -37,39 +37,32 @@ pub async fn holds_tasks(services: &Services, workflow: Id) -> Result<bool> {
 }
 
 /// Returns `true` for a task that no runner has claimed.
-pub const fn can_be_held(execution: &Execution) -> bool {
-    execution.workflow_execution.is_some()
-        && matches!(execution.status, Status::Requested | Status::Scheduled | Status::Delayed)
+pub fn can_be_held(execution: &Execution) -> bool {
+    execution.workflow_execution.is_some() && execution.status.is_unclaimed()
 }
 
-/// Fails with [`DomainError::Superseded`] if the workflows above an execution, or its window, don't let it start now.
-pub(crate) async fn require_startable(services: &Services, execution: &Versioned<Execution>) -> Result<()> {
-    require_active_workflows(services, execution).await?;
-    super::window::require_open(services, execution).await
-}
-
-/// Fails with [`DomainError::Superseded`] if a workflow above an execution was paused or is being canceled. The execution
+/// Fails with [`DomainError::Superseded`] if a workflow above an execution was paused or has stopped. The execution
 /// is then held or canceled.
 pub(crate) async fn require_active_workflows(services: &Services, execution: &Versioned<Execution>) -> Result<()> {
     // A crash may have come between a rule's decision and the cancellation.
     if let Some(link) = execution.key_link()
         && let Some(rule) = canceling_rule(services, link).await?
     {
-        Box::pin(crate::executions::cancel(services, link.execution, None, &rule)).await?;
+        Box::pin(control(services, Control::by_system(&rule, link.execution, Change::Cancel))).await?;
     }
     if !can_be_held(execution) {
         return Ok(());
     }
-    if execution.depth > MAX_WALKED_DEPTH && !execution.is_held {
+    if execution.depth > MAX_WALKED_DEPTH && !execution.was_delayed() {
         let holding = Query::eq("held_trace", execution.trace_id());
         if services.store.count_up_to(Execution::COLLECTION, &holding, 1).await? == 0 {
             return Ok(());
         }
     }
     let above = controlling_ancestors(services, execution).await?;
-    if above.iter().any(|workflow| workflow.status == Status::Canceling) {
+    if above.iter().any(Ancestor::is_stopped) {
         Box::pin(cancel(services, execution)).await?;
-        return Err(DomainError::Superseded(format!("the workflow of {} was canceled", execution.id)));
+        return Err(DomainError::Superseded(format!("the workflow of {} has stopped", execution.id)));
     }
     if !execution.is_held && !above.iter().any(Ancestor::is_paused_by_user) {
         return Ok(());
@@ -118,7 +111,7 @@ fn mark_held(task: &mut Execution, now: Timestamp) -> Result<bool> {
         advance(task, Status::Delayed, now)?;
     }
     task.is_held = true;
-    task.waits_for.extend(task.permits.drain(..).map(|permit| permit.key));
+    task.give_up_permits();
     task.check_at = check_time(task, now.saturating_add(CHECK_INTERVAL));
     Ok(true)
 }

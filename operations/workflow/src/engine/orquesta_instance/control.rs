@@ -39,6 +39,8 @@ impl OrquestaInstance {
         if self.is_finished() {
             return;
         }
+        // The node that has sent the timer may be ahead of this one.
+        self.conductor.discount_outage(due);
         let expired = self.conductor.expire(due, env);
         let overdue = self.running.iter().filter(|(_, run)| expired.includes(&run.task, run.route));
         self.effects.cancel_for_timeout(overdue.map(|(id, _)| *id).collect());
@@ -64,10 +66,12 @@ impl OrquestaInstance {
             ControlOperation::Pause if self.conductor.state().cleanup.is_canceled => return,
             ControlOperation::Pause => {
                 self.is_pause_requested = true;
+                self.conductor.stop_cleanup_clock();
                 let _ = self.conductor.request_status(Status::Paused);
                 self.effects.repeat_report();
             }
             ControlOperation::Resume => {
+                self.conductor.start_cleanup_clock(env.now);
                 // Paused executions continue too. Those that still wait for an inquiry report that again.
                 let paused = self.running.iter().filter(|(_, running)| running.waits == Some(Status::Paused));
                 for id in paused.map(|(id, _)| *id).collect::<Vec<_>>() {

@@ -1,5 +1,6 @@
 //! Applies the statuses of a workflow's executions.
 
+use model::execution::remote_work::hosts_in;
 use model::{Id, Json, Timestamp};
 use serde_json::{Value, json};
 
@@ -42,9 +43,8 @@ impl OrquestaInstance {
         if obstacle == Obstacle::NotStarted {
             // The result of an execution that a policy has canceled.
             let result = result.and_then(Json::as_parsed).unwrap_or(&Value::Null);
-            if let (Some(policy), Some(message)) = (result.get("policy"), result["message"].as_str()) {
-                let entry = ErrorEntry::new(message).of_task(&task.as_str().into(), Some(*route));
-                self.conductor.log(ErrorEntry { data: Some(json!({ "policy": policy })), ..entry });
+            if let (Some(policy), Some(message)) = (result["policy"].as_str(), result["message"].as_str()) {
+                self.conductor.record_policy_cancellation(task, *route, policy, message);
             }
         } else if !is_late {
             self.conductor.end_tolerance(task, *route);
@@ -57,6 +57,9 @@ impl OrquestaInstance {
             "execution",
             json!({"id": source, "task": running.task, "route": running.route, "item": running.item, "status": status}),
         );
+        if let Some(result) = result.as_ref().filter(|_| status.is_completed()) {
+            self.conductor.record_unconfirmed_hosts(hosts_in(result, status == Status::Succeeded));
+        }
         let ActiveExecution { task, route, item, waits, is_late } = running;
         if is_late {
             if let Some(item) = item.filter(|_| status.is_completed()) {

@@ -147,6 +147,7 @@ impl WorkflowInstance for OrquestaInstance {
     }
 
     fn handle_message(&mut self, source: Id, body: MessageBody, env: Env<'_>) {
+        self.conductor.discount_outage(env.now);
         let had_failed = self.status() == Status::Failed;
         let (was_canceled, is_control_request) = (self.is_canceled(), matches!(body, MessageBody::Control { .. }));
         match &body {
@@ -178,6 +179,11 @@ impl WorkflowInstance for OrquestaInstance {
                     self.conductor.distrust_task(&running.task);
                 }
             }
+            MessageBody::CanceledByPolicy { policy, reason } => {
+                if let Some(ActiveExecution { task, route, .. }) = self.running.get(&source) {
+                    self.conductor.record_policy_cancellation(task, *route, &policy, &reason);
+                }
+            }
             MessageBody::Timer { number, .. } => self.take_timer(Timer::deadline(number), env),
         }
         self.proceed(env);
@@ -204,6 +210,7 @@ impl WorkflowInstance for OrquestaInstance {
             MessageBody::Control { .. }
             | MessageBody::Timer { .. }
             | MessageBody::UntrustedResult
+            | MessageBody::CanceledByPolicy { .. }
             | MessageBody::Held => None,
         };
         let active = status.and_then(|status| self.record_status(source, status));

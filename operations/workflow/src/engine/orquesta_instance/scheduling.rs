@@ -55,6 +55,10 @@ impl OrquestaInstance {
             self.end_needless_pause(env);
             let mut requests = self.conductor.next_tasks(env);
             requests.retain(|request| !self.has_late_items(request));
+            if self.conductor.is_overdue(env.now) {
+                // The timer would kill an action that has only just started.
+                requests.retain(|request| request.actions.iter().all(|action| action.action.is_null()));
+            }
             if requests.is_empty() {
                 break;
             }

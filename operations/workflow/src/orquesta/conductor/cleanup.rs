@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::json;
+
 use super::base::{Conductor, Env};
 use crate::orquesta::state::{Cleanup, SectionRun};
 use crate::orquesta::{CleanupSection, ErrorEntry, ListId, Status};
@@ -29,6 +31,18 @@ impl Conductor {
         self.state.cleanup.is_skipped |= is_forced;
     }
 
+    /// Records that a policy has canceled an execution of a task, or one below it.
+    pub fn record_policy_cancellation(&mut self, task: &str, route: u32, policy: &str, reason: &str) {
+        let entry = ErrorEntry::new(reason).of_task(&task.into(), Some(route));
+        self.log(ErrorEntry { data: Some(json!({ "policy": policy })), ..entry });
+        self.state.cleanup.is_canceled_by_policy |= self.is_cleanup_pending() && self.section().is_none();
+    }
+
+    fn needs_on_failure(&self) -> bool {
+        let status = self.main_status();
+        status.is_abended() || (status == Status::Canceled && self.state.cleanup.is_canceled_by_policy)
+    }
+
     /// Fails a workflow whose main tasks have succeeded if its output can't be rendered, so that the cleanup sees that.
     pub fn check_output(&mut self, env: Env<'_>) {
         if self.state.status == Status::Succeeded && self.is_cleanup_pending() && self.section().is_none() {
@@ -51,13 +65,13 @@ impl Conductor {
         if let Some(section) = self.section().filter(|_| self.state.status == Status::Canceled) {
             self.log(ErrorEntry::new(format!("The tasks of {} were canceled.", section.key())));
         }
-        self.state.deadline = None;
+        (self.state.deadline, self.state.cleanup.checkpoint) = (None, None);
         let program = self.program.clone();
         let is_due = |section: &CleanupSection| {
             Some(*section) > self.section()
                 && !self.state.cleanup.is_skipped
                 && !program.graph.cleanup_starts(*section).is_empty()
-                && (*section == CleanupSection::Finally || self.main_status().is_abended())
+                && (*section == CleanupSection::Finally || self.needs_on_failure())
         };
         let Some(section) = CleanupSection::ALL.into_iter().find(is_due) else {
             self.finish_cleanup();

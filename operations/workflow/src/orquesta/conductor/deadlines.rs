@@ -16,6 +16,10 @@ use crate::orquesta::spec::quantities;
 use crate::orquesta::{ErrorEntry, Status, TaskState};
 
 const DEFAULT_CLEANUP_TIMEOUT: Duration = Duration::from_secs(3_600);
+/// Number of checkpoints within a cleanup's timeout. An outage uses up only the time until the next one.
+const CHECKPOINTS: u32 = 10;
+/// A checkpoint that is reached within this time shows no outage.
+const CHECKPOINT_GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 const WORKFLOW_TIMED_OUT: &str = "The workflow didn't complete within its timeout.";
 const CLEANUP_TIMED_OUT: &str = "The cleanup didn't complete within cleanup_timeout.";
@@ -39,7 +43,7 @@ impl Expired {
 }
 
 impl Conductor {
-    /// Returns the deadlines that were set since the last call.
+    /// Returns the deadlines and checkpoints that were set since the last call.
     pub fn take_new_deadlines(&mut self) -> BTreeSet<Timestamp> {
         std::mem::take(&mut self.index.new_deadlines)
     }
@@ -105,17 +109,58 @@ impl Conductor {
         if self.state.deadline.is_some() {
             return Ok(());
         }
-        let definition = &self.program.definition;
-        let timeout = if self.section().is_some() {
-            let given = definition.cleanup_timeout.as_ref().and_then(|timeout| quantities::timeout(timeout).ok());
-            given.or(Some(DEFAULT_CLEANUP_TIMEOUT))
-        } else {
-            let ctx = self.state.contexts.merged(0);
-            quantity("timeout", definition.timeout.as_ref(), &self.scope(&ctx, None, env), quantities::timeout)?
-        };
+        if self.section().is_some() {
+            self.start_cleanup_clock(env.now);
+            return Ok(());
+        }
+        let (ctx, written) = (self.state.contexts.merged(0), self.program.definition.timeout.as_ref());
+        let timeout = quantity("timeout", written, &self.scope(&ctx, None, env), quantities::timeout)?;
         self.state.deadline = timeout.map(|timeout| env.now.saturating_add(timeout));
         self.index.new_deadlines.extend(self.state.deadline);
         Ok(())
+    }
+
+    /// Returns `true` if the time of the main tasks is up, and their timer has yet to arrive.
+    pub fn is_overdue(&self, now: Timestamp) -> bool {
+        self.section().is_none()
+            && self.state.status.is_schedulable()
+            && self.state.deadline.is_some_and(|deadline| deadline <= now)
+    }
+
+    fn cleanup_timeout(&self) -> Duration {
+        let written = self.program.definition.cleanup_timeout.as_ref();
+        written.and_then(|timeout| quantities::timeout(timeout).ok()).unwrap_or(DEFAULT_CLEANUP_TIMEOUT)
+    }
+
+    /// Gives the current section its whole timeout, unless it has a deadline.
+    pub fn start_cleanup_clock(&mut self, now: Timestamp) {
+        if self.section().is_some() && self.state.deadline.is_none() {
+            self.set_cleanup_deadline(now.saturating_add(self.cleanup_timeout()), now);
+        }
+    }
+
+    /// Removes the deadline of the current section, for a pause.
+    pub fn stop_cleanup_clock(&mut self) {
+        if self.section().is_some() {
+            (self.state.deadline, self.state.cleanup.checkpoint) = (None, None);
+        }
+    }
+
+    /// Postpones the deadline of the current section by as much as its checkpoint is late. Must precede each event.
+    pub fn discount_outage(&mut self, now: Timestamp) {
+        let Some(checkpoint) = self.state.cleanup.checkpoint.take_if(|checkpoint| *checkpoint <= now) else { return };
+        let Some(deadline) = self.state.deadline else { return };
+        let outage = now.saturating_duration_since(checkpoint).saturating_sub(CHECKPOINT_GRACE_PERIOD);
+        self.set_cleanup_deadline(deadline.saturating_add(outage), now);
+    }
+
+    fn set_cleanup_deadline(&mut self, deadline: Timestamp, now: Timestamp) {
+        if self.state.deadline.replace(deadline) != Some(deadline) {
+            self.index.new_deadlines.insert(deadline);
+        }
+        let next = now.saturating_add(self.cleanup_timeout() / CHECKPOINTS);
+        self.state.cleanup.checkpoint = (next < deadline).then_some(next);
+        self.index.new_deadlines.extend(self.state.cleanup.checkpoint);
     }
 
     /// Evaluates the timeout of a requested task, which counts from the end of its delay.

@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 use super::source::Source;
 use crate::access::rights;
 use crate::executions::show::view;
-use crate::executions::{Call, Requester, admit, cancel, submit};
+use crate::executions::{Call, Change, Control, Requester, admit, control, submit};
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result};
 
@@ -143,7 +143,7 @@ impl<'a> Listing<'a> {
             }
             _ if services.now() < run.start_timestamp.saturating_add(RUN_TIMEOUT) => Ok(None),
             _ => {
-                Box::pin(cancel(services, id, None, source.user())).await?;
+                Box::pin(control(services, Control::by_system(source.user(), id, Change::Cancel))).await?;
                 Err(source.failure(format!("didn't end within {} seconds (execution {id})", RUN_TIMEOUT.as_secs())))
             }
         }

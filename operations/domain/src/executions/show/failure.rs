@@ -1,0 +1,105 @@
+//! The failure of an execution, in brief. The status `canceled` may hide one: a policy has canceled a task, or a workflow
+//! had failed before, or its cleanup has. Each workflow passes that on to the one above it.
+
+use model::execution::HiddenFailure;
+use model::{Execution, Json, ResultValue, Status};
+use serde_json::{Value, json};
+
+use super::{fault, view};
+use crate::executions::update;
+use crate::{DomainError, Result, Services};
+
+pub(crate) const MAX_CAUSE_CHARS: usize = 500;
+/// Of a larger result, only a few errors of a workflow are parsed, without the results of their tasks.
+const MAX_PARSED_BYTES: u64 = 4 << 20;
+
+pub(crate) struct Failure {
+    /// One line, with secrets masked.
+    pub cause: String,
+    /// Empty unless a task has failed.
+    pub task: String,
+    /// Set if nothing failed, and the execution was only canceled.
+    pub is_cancellation: bool,
+}
+
+impl Failure {
+    /// Reads the failure of an execution that has completed without success.
+    pub async fn read(services: &Services, execution: &Execution) -> Result<Self> {
+        let result = match execution.result_size {
+            0..=MAX_PARSED_BYTES => view::shown_result(services, execution, false).await?.into_value(),
+            _ if execution.is_orquesta() => {
+                let result = view::shown_result(services, execution, false).await?;
+                budget::uninterruptible(|| first_errors(&result))
+            }
+            _ => Value::Null,
+        };
+        let errors = Vec::from_iter(fault::lasting_errors(&result).filter(|_| execution.action_is_workflow));
+        // The error of a policy may be left from before a re-run.
+        let is_cancellation =
+            execution.status == Status::Canceled && errors.iter().all(|error| error["data"]["policy"].is_string());
+        if let Some(hidden) = execution.hidden_failure.as_deref().filter(|_| is_cancellation) {
+            return Ok(Self { cause: hidden.cause.clone(), task: hidden.task.clone(), is_cancellation: false });
+        }
+        let mut cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
+        if let Some(first @ 1..) = errors.iter().position(|error| error["cleanup"].is_string())
+            && let Some(line) = fault::line(&json!({"errors": [errors[first]]}))
+        {
+            let (section, width) = (errors[first]["cleanup"].as_str().unwrap_or_default(), MAX_CAUSE_CHARS / 2);
+            cause = format!("{cause:.width$} ({section}: {line})");
+        }
+        let task = errors.first().and_then(|error| error["task_id"].as_str()).unwrap_or_default().to_owned();
+        Ok(Self { cause: format!("{cause:.MAX_CAUSE_CHARS$}"), task, is_cancellation })
+    }
+}
+
+/// Returns a result with only the first error of the main tasks, and that of the cleanup.
+fn first_errors(result: &Json) -> Value {
+    let mut errors = result.get("errors").and_then(Json::into_items).unwrap_or_default();
+    errors.retain(|error| error.get("recovered").is_none());
+    let first = |is_cleanup: bool| errors.iter().find(|error| error.get("cleanup").is_some() == is_cleanup);
+    let abridge = |error: &Json| {
+        let kept = ["message", "task_id", "data", "cleanup"].into_iter();
+        kept.filter_map(|name| Some((name, error.get(name)?.into_value()))).collect::<Value>()
+    };
+    json!({"errors": Vec::from_iter([false, true].into_iter().filter_map(first).map(abridge))})
+}
+
+/// Records the failure that a canceled task hides in its workflow's execution. Must precede the workflow's
+/// notice of the task's end. May be repeated.
+pub async fn pass_to_workflow(services: &Services, task: &Execution) -> Result<()> {
+    let Some(workflow) = task.parent.filter(|_| task.status == Status::Canceled) else { return Ok(()) };
+    let policy = canceling_policy(task);
+    if policy.is_none() && !task.action_is_workflow {
+        return Ok(());
+    }
+    let Failure { cause, is_cancellation, .. } = Failure::read(services, task).await?;
+    if policy.is_none() && is_cancellation {
+        return Ok(());
+    }
+    let name = task.context.task().and_then(|link| link.task_name.as_deref()).or(task.context.chain_task_name());
+    // A policy that stops a cleanup isn't the reason for the workflow's cancellation.
+    let policy = policy.filter(|_| !task.is_cleanup_task());
+    let hidden = HiddenFailure { task: name.unwrap_or_default().to_owned(), cause, policy: policy.map(str::to_owned) };
+    let recorded = update(services, workflow, |workflow, _| {
+        // A policy takes precedence, because it also makes the workflows above run `on_failure`.
+        let is_new = !workflow.status.is_completed()
+            && workflow.hidden_failure.as_ref().is_none_or(|known| known.policy.is_none() && policy.is_some());
+        if is_new {
+            workflow.hidden_failure = Some(Box::new(hidden.clone()));
+        }
+        Ok(is_new)
+    })
+    .await;
+    match recorded {
+        Ok(_) | Err(DomainError::NotFound(_)) => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Returns the policy that has canceled an execution, or one below it.
+fn canceling_policy(canceled: &Execution) -> Option<&str> {
+    match &canceled.result {
+        Some(ResultValue::Inline(result)) if canceled.attempt == 0 => result["policy"].as_str(),
+        _ => canceled.hidden_failure.as_ref()?.policy.as_deref(),
+    }
+}

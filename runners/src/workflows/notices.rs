@@ -1,0 +1,89 @@
+//! The messages that tell a workflow of its tasks.
+
+use budget::Budget;
+use domain::executions::admit::untrusted::has_untrusted_result;
+use domain::executions::record::unfinished;
+use domain::executions::run::remote_work;
+use domain::executions::show::failure;
+use domain::{Result, Services};
+use model::execution::{HiddenFailure, PauseOrigin};
+use model::{Execution, Id, Resource as _, Status, Timestamp};
+use serde_json::Value;
+use store::{Condition, Query, StoreExt};
+use workflow::engine::{NestedWorkflow, message};
+use workflow_state::{Message, WorkflowState};
+
+use super::{domain_error, obstacle, workflow_of};
+
+/// Maximum number of nested workflows whose results a timer waits for.
+const MAX_NESTED: usize = 1_000;
+
+/// Returns the messages that tell a workflow of the status of its child execution, in order.
+pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec<Message>> {
+    let (now, mut notices) = (services.now(), Vec::new());
+    if task.status.is_completed() && has_untrusted_result(services, task).await? {
+        notices.push(message::untrusted_result(task.id, task.attempt, now));
+    }
+    if task.remote_work.is_some() {
+        Box::pin(remote_work::pass_to_workflow(services, task)).await?;
+    }
+    if task.status == Status::Canceled {
+        Box::pin(failure::pass_to_workflow(services, task)).await?;
+        // The status of a task that hasn't started names the policy itself.
+        if let Some(HiddenFailure { policy: Some(policy), .. }) = task.hidden_failure.as_deref() {
+            let reason = format!("Canceled by policy {policy}, in a nested workflow.");
+            notices.push(message::canceled_by_policy(task.id, policy.clone(), reason, now));
+        }
+    }
+    notices.push(status_message(task, obstacle::find(services, task).await?, now));
+    Ok(notices)
+}
+
+/// Returns the message that tells a workflow of the status of its child execution.
+pub(super) fn status_message(execution: &Execution, obstacle: Option<message::Obstacle>, at: Timestamp) -> Message {
+    let result = match &execution.result {
+        Some(model::ResultValue::Inline(result)) => Some(result),
+        // The engine reads large results from the store itself.
+        Some(model::ResultValue::Blob { .. }) => None,
+        None => Some(&Value::Null),
+    };
+    let has_waited = execution.log.iter().any(|entry| matches!(entry.status, Status::Pending | Status::Paused));
+    message::status_after(has_waited, obstacle, execution.id, execution.attempt, execution.status.into(), result, at)
+}
+
+/// Stores the notices of the completed tasks whose follow-up is still to come.
+pub(super) async fn deliver_pending(services: &Services, state: &dyn WorkflowState, workflow: Id) -> Result<()> {
+    let pending = Query::eq("postrun", 1).and(Condition::Eq("workflow_execution", workflow.into()));
+    for id in services.store.ids(Execution::COLLECTION, &pending).await? {
+        let deliver = async {
+            let Some(task) = services.store.read::<Execution>(id).await? else { return Ok(()) };
+            for notice in of_task(services, &task).await? {
+                state.deliver(workflow, &notice).await.map_err(domain_error)?;
+            }
+            Result::<()>::Ok(())
+        };
+        Budget::unit(deliver).await?;
+    }
+    Ok(())
+}
+
+/// Returns the workflows below one that have begun, and whose executions haven't completed. Each follows its parent.
+pub(super) async fn nested_workflows(services: &Services, workflow: Id) -> Result<Vec<NestedWorkflow>> {
+    let (mut found, mut unvisited) = (Vec::new(), vec![(workflow, false)]);
+    while let Some((parent, is_cleanup)) = unvisited.pop() {
+        let (query, mut after) =
+            (unfinished::workflows().and(Condition::Eq("workflow_execution", parent.into())), None);
+        while found.len() < MAX_NESTED
+            && let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await?
+        {
+            for task in page.iter().filter(|task| task.attempt > 0) {
+                let (id, is_cleanup) =
+                    (workflow_of(task), is_cleanup || (parent == workflow && task.is_cleanup_task()));
+                let is_paused = task.pause == Some(PauseOrigin::User) && task.status != Status::Canceling;
+                found.push(NestedWorkflow { id, holds_cleanup: is_cleanup && is_paused });
+                unvisited.push((id, is_cleanup));
+            }
+        }
+    }
+    Ok(found)
+}
