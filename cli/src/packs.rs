@@ -215,7 +215,8 @@ async fn remove(context: &Context) -> Result<()> {
     for pack in packs {
         removed.extend(context.client.find(GetPack { reference: pack.clone() }).await.ok().flatten());
     }
-    follow(context, UninstallPacks.body(&PackUninstallInput { packs: packs.to_vec() })).await?;
+    let done = follow(context, UninstallPacks.body(&PackUninstallInput { packs: packs.to_vec() })).await?;
+    model::texts(done.pointer("/result/output/warning_list")).iter().for_each(|warning| print_warning(warning));
     show_packs(context, &removed);
     Ok(())
 }

@@ -8,7 +8,7 @@ use crate::args::{argument, resource_name};
 use crate::command::{Command, columns, width};
 use crate::context::{Context, load_file};
 use crate::error::{Error, Result};
-use crate::terminal::print_line;
+use crate::terminal::{print_line, print_warning};
 
 const ATTRIBUTES: [&str; 5] = ["name", "packs", "maintainers", "operators", "viewers"];
 
@@ -40,14 +40,16 @@ async fn set(context: &Context) -> Result<()> {
     let path = context.argument("file")?;
     let team: Team =
         model::input::read(&load_file(path)?).map_err(|error| Error::failed(format!("{path}: {error}")))?;
-    let stored = context.client.document(SetTeam { name: team.name.clone() }.body(&team)).await?;
-    context.show(&stored, &ATTRIBUTES, false);
+    let answer = context.client.send(SetTeam { name: team.name.clone() }.body(&team)).await?;
+    answer.warnings().iter().for_each(|warning| print_warning(warning));
+    context.show(&answer.document(), &ATTRIBUTES, false);
     Ok(())
 }
 
 async fn delete(context: &Context) -> Result<()> {
     let name = context.argument("name")?;
-    context.client.send(DeleteTeam { name: name.to_owned() }).await?;
+    let answer = context.client.send(DeleteTeam { name: name.to_owned() }).await?;
+    answer.warnings().iter().for_each(|warning| print_warning(warning));
     print_line(&format!("Team \"{name}\" was deleted. Review its packs before you enable their rules or sensors."));
     Ok(())
 }

@@ -12,7 +12,8 @@ use anyhow::{Context, Result};
 use api::Endpoint;
 use api::rbac::{Applied, ApplyRbacDefinitions};
 use api_client::IntoRequest;
-use auth::rbac::{Definitions, apply};
+use auth::rbac::{Definitions, apply, stored_teams};
+use domain::executions::wait::affected::team_warnings;
 use model::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Clock, Id, SystemClock};
 use store::{Store, StoreError, StoreExt};
 
@@ -55,18 +56,29 @@ pub async fn run(command: RbacCommand) -> Result<()> {
     }
     let data = DataDir::open(&config.node.data_dir)?;
     let store = servers::store(&config, &data, &StartupStatus::new(&["store"])).await?;
-    let applied = apply(store.port.as_ref(), &definitions).await;
+    let applied = apply_to_store(store.port.as_ref(), &definitions).await;
     let recorded = if applied.is_ok() { record(store.port.as_ref()).await } else { Ok(()) };
     store.close.await;
     report(&applied?)?;
     recorded.context("the audit log has no entry of this change")
 }
 
-fn read_definitions(dir: &Path) -> Result<Definitions> {
-    let definitions = auth::rbac::definitions::read(dir)?;
-    for warning in rbac_warnings::find(dir, &definitions) {
+async fn apply_to_store(store: &dyn Store, definitions: &Definitions) -> Result<Applied> {
+    let before = stored_teams(store).await?;
+    let applied = apply(store, definitions).await?;
+    warn(&team_warnings(store, &before, &stored_teams(store).await?).await?);
+    Ok(applied)
+}
+
+fn warn(warnings: &[String]) {
+    for warning in warnings {
         let _ = writeln!(std::io::stderr(), "warning: {warning}");
     }
+}
+
+fn read_definitions(dir: &Path) -> Result<Definitions> {
+    let definitions = auth::rbac::definitions::read(dir)?;
+    warn(&rbac_warnings::find(dir, &definitions));
     Ok(definitions)
 }
 
@@ -90,7 +102,9 @@ pub async fn record(store: &dyn Store) -> Result<(), StoreError> {
 }
 
 async fn send(api: &ApiClient, definitions: &Definitions) -> Result<()> {
-    report(&api.call(ApplyRbacDefinitions.body(definitions)).await?)
+    let response = api.send(ApplyRbacDefinitions.body(definitions)).await?;
+    warn(&response.warnings());
+    report(&response.decode()?)
 }
 
 fn report(applied: &Applied) -> Result<()> {

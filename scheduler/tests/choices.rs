@@ -246,3 +246,31 @@ async fn sources_are_read_as_the_team() {
         run = open_listing(&bench) => assert_eq!(run.user(), Some("team:db")),
     }
 }
+
+#[tokio::test]
+async fn choices_are_listed_again_after_a_wait() {
+    let (bench, clock) = bench(Rbac::Off, json!({"action": "p.noop"})).await;
+    let services = &bench.services;
+    let (listed, ()) =
+        tokio::join!(call(&bench, json!("a")), end_listing(&bench, Status::Succeeded, json!(["a", "b"])));
+    let (listed, unlisted) = (listed.unwrap(), call(&bench, json!("b")).await.unwrap());
+    let start = async |id| {
+        let (holder, info) = holder(1);
+        claim(services, &bench.store.read::<Execution>(id).await.unwrap().unwrap(), holder, info).await
+    };
+    clock.advance(Duration::from_secs(3600));
+    for execution in [&listed, &unlisted] {
+        domain::executions::delay(services, execution, services.now()).await.unwrap();
+        start(execution.id).await.unwrap_err();
+    }
+    clock.advance(Duration::from_secs(1));
+    choices::review(services, &bench.read(listed.id).await).await.unwrap();
+    end_listing(&bench, Status::Succeeded, json!(["a"])).await;
+    for execution in [&listed, &unlisted] {
+        choices::review(services, &bench.read(execution.id).await).await.unwrap();
+    }
+    assert!(error_of(&bench, unlisted.id).await.contains(REFUSAL));
+    // A long queue doesn't make it list them once more.
+    clock.advance(Duration::from_secs(3600));
+    assert_eq!(start(listed.id).await.unwrap().status, Status::Running);
+}

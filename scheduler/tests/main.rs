@@ -23,4 +23,5 @@ mod rule_trials;
 mod rules;
 mod schedule;
 mod silent_coordinator;
+mod start_checks;
 mod timers;

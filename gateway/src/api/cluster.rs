@@ -175,7 +175,7 @@ impl Handler for GetClusterWork {
             let query = visible.clone().and(Condition::Eq("status", status.into()));
             let count = store.count_up_to(Execution::COLLECTION, &query, MAX_COUNT).await?;
             counts.insert(status, count);
-            if count > 0 && unfinished::NOT_STARTED.contains(&status) {
+            if count > 0 && status.is_unclaimed() {
                 let first = store.find_first::<Execution>(&query.order(Order::Asc("start_timestamp"))).await?;
                 let first = first.map(|found| found.doc);
                 oldest = oldest.into_iter().chain(first).min_by_key(|execution| execution.start_timestamp);

@@ -18,12 +18,25 @@ pub(super) async fn with_warnings<T>(
     kind: FileKind,
     pack: &str,
 ) -> Response<T> {
-    let Ok(Value::Object(definition)) = ctx.parsed_body() else { return response };
-    with_findings(response, content::lint::definition_warnings(ctx.services(), pack, kind, definition).await)
+    with_findings(response, findings(ctx, kind, pack).await)
+}
+
+pub(super) async fn findings(ctx: &RequestContext, kind: FileKind, pack: &str) -> Vec<String> {
+    let Ok(Value::Object(definition)) = ctx.parsed_body() else { return Vec::new() };
+    content::lint::definition_warnings(ctx.services(), pack, kind, definition).await
 }
 
 /// Adds as many findings to the response as fit.
-pub(super) fn with_findings<T>(response: Response<T>, mut lines: Vec<String>) -> Response<T> {
+pub(super) fn with_findings<T>(response: Response<T>, lines: Vec<String>) -> Response<T> {
+    with_lines(response, lines, |more| format!("Run squall pack validate to see {more} more."))
+}
+
+/// Adds as many warnings to the response as fit. `summarize` gets the number of the others.
+pub(super) fn with_lines<T>(
+    response: Response<T>,
+    mut lines: Vec<String>,
+    summarize: fn(usize) -> String,
+) -> Response<T> {
     if lines.is_empty() {
         return response;
     }
@@ -34,7 +47,7 @@ pub(super) fn with_findings<T>(response: Response<T>, mut lines: Vec<String>) ->
     });
     if let Some(at) = first_excess {
         let more = lines.split_off(at).len();
-        lines.push(format!("Run squall pack validate to see {more} more."));
+        lines.push(summarize(more));
     }
     // Unlike serde's JSON, Python's has only ASCII.
     response.header(HeaderName::from_static(WARNINGS_HEADER), &dumps(&lines.into()))

@@ -7,9 +7,11 @@ use auth::rbac::apply::set_team;
 use auth::rbac::stored_teams;
 use content::checks::TeamLimits;
 use domain::Feature;
+use domain::executions::wait::affected::team_warnings;
 use model::Versioned;
 use store::StoreExt;
 
+use crate::api::definition_warnings::with_lines;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec, count_headers, etag};
 use crate::routes::routes_of;
 
@@ -72,9 +74,10 @@ impl Handler for SetTeam {
             None if ctx.header("if-match").is_some() => return Err(etag::precondition_failed()),
             None => None,
         };
+        let before = stored_teams(&*ctx.services().store).await?;
         save(&ctx, &self.name, Some(&team), expected).await?;
         let team = find(&ctx, &self.name).await?;
-        Response::versioned(&Team::from(team.doc.clone()), &team)
+        with_affected_work(Response::versioned(&Team::from(team.doc.clone()), &team)?, &ctx, &before).await
     }
 }
 
@@ -83,9 +86,21 @@ impl Handler for DeleteTeam {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
         let team = ctx.check_preconditions(find(&ctx, &self.name).await?)?;
+        let before = stored_teams(&*ctx.services().store).await?;
         save(&ctx, &self.name, None, ctx.expected(&team)).await?;
-        Ok(Response::no_content())
+        with_affected_work(Response::no_content(), &ctx, &before).await
     }
+}
+
+/// Adds warnings that name the unfinished work of the packs that have left their teams.
+pub(super) async fn with_affected_work<T>(
+    response: Response<T>,
+    ctx: &RequestContext,
+    before: &model::Teams,
+) -> Result<Response<T>> {
+    let store = &*ctx.services().store;
+    let warnings = team_warnings(store, before, &stored_teams(store).await?).await?;
+    Ok(with_lines(response, warnings, |more| format!("Further packs with unfinished executions: {more}.")))
 }
 
 /// Returns 400 if the pack has a team, and a resource that is saved in it fails the check.

@@ -18,7 +18,7 @@ pub(crate) fn claim_times(execution: &Execution) -> Option<(Timestamp, Timestamp
 pub fn completed_stages(execution: &Execution, was: Status) -> Vec<(&'static str, Duration)> {
     let mut stages = Vec::new();
     let claim_times = claim_times(execution);
-    if matches!(was, Status::Requested | Status::Delayed | Status::Scheduled)
+    if was.is_unclaimed()
         && let Some((scheduled, running)) = claim_times
     {
         stages.push(("schedule", scheduled.saturating_duration_since(execution.earliest_start())));

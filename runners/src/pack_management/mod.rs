@@ -16,6 +16,7 @@ use content::install::source::index;
 use content::install::{InstallContext, Progress, installer as whole, packs_root, proxies};
 use content::revisions::activation;
 use content::{InstallError, InstallRequest, Kind, RegisterOptions};
+use domain::executions::wait::affected::Removal;
 use model::{Object, OutputType, PythonSettings, Status, texts};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
@@ -172,8 +173,12 @@ async fn perform(
             Ok(json!({"output": installed.to_output(), "plans": installed.plans}))
         }
         "uninstall" => {
+            let (mut output, warnings) = (json!({"packs_list": packs}), affected_work(context, &packs).await?);
             uninstall(context, user, &packs).await?;
-            Ok(json!({"output": {"packs_list": packs}}))
+            if !warnings.is_empty() {
+                output["warning_list"] = warnings.into();
+            }
+            Ok(json!({"output": output}))
         }
         "download" => {
             let more = texts(parameters.get("dependency_list"));
@@ -181,6 +186,7 @@ async fn perform(
             whole::download(context, &packs, flag("force"), timeout(parameters), stop).await
         }
         "unload" => {
+            affected_work(context, &packs).await?.into_iter().for_each(|warning| context.progress.report(warning));
             content::registration::unregister::unload(&context.services, &packs).await?;
             Ok(Value::Null)
         }
@@ -193,6 +199,14 @@ async fn perform(
             done.unwrap_or(Err(InstallError::Stopped))
         }
     }
+}
+
+async fn affected_work(context: &InstallContext, packs: &[String]) -> Result<Vec<String>, InstallError> {
+    let mut warnings = Vec::new();
+    for pack in packs {
+        warnings.extend(Removal::Pack(pack).warning(&context.services).await?);
+    }
+    Ok(warnings)
 }
 
 /// Removes packs, and records the outcome in the audit log.

@@ -105,7 +105,7 @@ impl<'a> LostJobs<'a> {
             let job = jobs::execution_job(execution.clone());
             match execution.status {
                 _ if lane.0 == Queue::PostRun => due.push((Queue::PostRun, job)),
-                Status::Requested | Status::Scheduled | Status::Delayed => due.push((Queue::Schedule, job)),
+                status if status.is_unclaimed() => due.push((Queue::Schedule, job)),
                 _ if can_restart_workflow(&execution) || is_external(&execution) => due.push((Queue::Run, job)),
                 Status::Pending => checks.add(WorkflowCheck::Inquiry(execution.id)),
                 // The others are judged by their claims.

@@ -31,6 +31,7 @@ use domain::executions::wait::permits::ReconcileReport;
 use domain::executions::wait::{hold, waits};
 use domain::executions::{NextStep, delay, enqueue_for_run, next_step};
 use domain::{DomainError, Services};
+use model::execution::Blocker;
 use model::{Execution, Id, Policy, Resource, Status, Timestamp, Versioned};
 use store::{Condition, Order, PARSED_PAGE_BYTES, Query, StoreExt};
 use tokio::sync::{Semaphore, mpsc};
@@ -120,8 +121,8 @@ pub fn run_scheduler(services: Arc<Services>, settings: ScheduleSettings, cancel
                 Some(item) = state.events.next() => state.on_bus_event(item),
                 Some(event) = state.grants.next() => state.on_grant(event),
                 Some(outcome) = state.tasks.join_next() => state.on_step_outcome(outcome).await,
-                Some(page) = state.delayed.recv() => state.on_delayed_page(page).await,
-                Some(page) = state.reviewed.recv() => state.review_waiters(page).await,
+                Some(page) = state.delayed.recv() => Box::pin(state.on_delayed_page(page)).await,
+                Some(page) = state.reviewed.recv() => Box::pin(state.review_waiters(page)).await,
                 () = sleep_until(state.delays.next(), &state.services) => state.on_due().await,
                 () = tokio::time::sleep_until(state.check_at), if state.needs_check() => state.check_waiters(),
                 delivery = jobs.next() => match delivery {
@@ -171,8 +172,14 @@ impl SchedulerState {
 
     async fn on_delayed_page(&mut self, page: Vec<Versioned<Execution>>) {
         for execution in page {
-            // One that is due may be in the run queue. If it isn't, recovery finds it.
-            let waits = !execution.waits_for.is_empty() || execution.earliest_start() > self.services.now();
+            let waits = match execution.blocker(self.services.now()) {
+                Some(Blocker::Choices | Blocker::Wait(_) | Blocker::Secret(_)) => true,
+                Some(Blocker::Window(_) | Blocker::StartTime(_) | Blocker::Permits) => true,
+                // A decision or the end of the pause enqueues these.
+                Some(Blocker::Approval | Blocker::Pause) => false,
+                // It may be in the run queue. If it isn't, recovery finds it.
+                None => false,
+            };
             if waits {
                 self.reschedule(Arc::new(execution)).await;
             }

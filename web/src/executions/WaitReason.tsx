@@ -42,6 +42,8 @@ function Reason({ row }: { row: Row }): ReactNode {
           </>
         )
       );
+    case "choices":
+      return "Checking its choices";
     case "signal":
       return "Waiting for a signal";
     case "runner":

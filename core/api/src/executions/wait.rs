@@ -57,6 +57,7 @@ pub enum WaitReason {
     Bus,
     NoRunner,
     Secret,
+    Choices,
 }
 
 /// A concurrency policy that an execution waits for.

@@ -28,6 +28,13 @@ use Status::{
 };
 
 impl Status {
+    /// Statuses of executions that no runner has claimed.
+    pub const NOT_STARTED: [Self; 3] = [Requested, Delayed, Scheduled];
+
+    pub fn is_unclaimed(self) -> bool {
+        Self::NOT_STARTED.contains(&self)
+    }
+
     pub fn parse(text: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|status| status.as_str() == text)
     }

@@ -116,6 +116,23 @@ pub struct PendingRegistration {
 }
 resource!(PackDeployment: "pack_contents", |document| { pack: Text }, [unique(&["pack"])]);
 
+/// The journal entry of a pack's removal, from which any node can complete it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PackRemoval {
+    pub id: Id,
+    pub pack: String,
+    /// The pack is gone, except for what its workflows need to clean up.
+    pub awaits_workflows: bool,
+}
+
+impl PackRemoval {
+    pub fn derive_id(pack: &str) -> Id {
+        Id::of_content(format!("pack_removal:{pack}").as_bytes())
+    }
+}
+
+resource!(PackRemoval: "pack_removals", |removal| { pack: Text }, [unique(&["pack"])]);
+
 /// A node's report on a pack that it should have.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -171,7 +188,7 @@ pub struct Policy {
     pub description: Option<String>,
     #[serde(default = "yes")]
     pub enabled: bool,
-    /// Ref of the action, which need not exist.
+    /// Ref of the action, which need not exist. For a window, it may be the start of refs followed by `*`.
     pub resource_ref: String,
     pub policy_type: String,
     #[serde(default)]
@@ -180,9 +197,39 @@ pub struct Policy {
     pub metadata_file: String,
 }
 
+impl Policy {
+    pub const WINDOW: &str = "action.window";
+
+    pub fn is_window(&self) -> bool {
+        self.policy_type == Self::WINDOW
+    }
+
+    pub fn has_pattern(&self) -> bool {
+        self.is_window() && self.resource_ref.ends_with('*')
+    }
+
+    pub fn covers(&self, action: &str) -> bool {
+        if self.is_window() { Self::pattern_covers(&self.resource_ref, action) } else { self.resource_ref == action }
+    }
+
+    /// Returns `true` if a window with this `resource_ref` applies to the action. Deployments and chat replies have to
+    /// work during a freeze, so a pattern covers them only if it names their pack.
+    pub fn pattern_covers(pattern: &str, action: &str) -> bool {
+        let Some(prefix) = pattern.strip_suffix('*') else { return pattern == action };
+        let is_spared = ["packs.", "chatops."].iter().any(|pack| action.starts_with(pack) && !prefix.starts_with(pack));
+        action.starts_with(prefix) && !is_spared
+    }
+
+    /// Returns the key that no two policies of an action share: it has one of each type, but any number of windows.
+    pub fn slot(&self) -> String {
+        if self.is_window() { format!("{}:{}", Self::WINDOW, self.id) } else { self.policy_type.clone() }
+    }
+}
+
 resource!(Policy: "policies", |policy| {
     "ref": Text = policy.reference.as_str(),
-    pack name resource_ref policy_type: Text,
+    pack name resource_ref: Text,
+    "policy_type": Text = policy.slot().as_str(),
 }, [unique(&["pack", "name"]), unique(&["policy_type", "resource_ref"]), index(&["resource_ref"])]);
 
 /// A sensor class of a pack.

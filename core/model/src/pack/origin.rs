@@ -95,7 +95,20 @@ pub struct DroppedAction {
     pub action: Action,
     /// The last revision with its files; absent for a pack without revisions.
     pub revision: Option<Id>,
+    /// Zero if a user has deleted the action or removed its pack.
     pub dropped_at: Timestamp,
+    /// The time at which its pack was removed. Only cleanup tasks can still run it.
+    pub removed_at: Option<Timestamp>,
+    /// Its policies that the same change has removed, or moved to another action.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub policies: Vec<super::Policy>,
+}
+
+impl DroppedAction {
+    /// Returns the latest start of the workflows that can run the action; `None` if none can.
+    pub fn cutoff(&self) -> Option<Timestamp> {
+        self.removed_at.or((self.dropped_at != Timestamp::from_micros(0)).then_some(self.dropped_at))
+    }
 }
 
 resource!(DroppedAction: "dropped_actions", |dropped| {

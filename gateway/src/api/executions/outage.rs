@@ -47,7 +47,7 @@ impl Outage {
     /// those of this node.
     pub async fn find(services: &Services, dependencies: &[Dependency], execution: &Execution) -> Result<Option<Self>> {
         let is_down = |name: &str| dependencies.iter().any(|dependency| dependency.name == name && !dependency.ready);
-        if matches!(execution.status, Status::Requested | Status::Delayed | Status::Scheduled) {
+        if execution.status.is_unclaimed() {
             let lacks_permit = is_down("coordinator")
                 && execution.permits.is_empty()
                 && !permits::limits_for(services, execution).await?.is_empty();

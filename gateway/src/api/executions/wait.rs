@@ -6,7 +6,9 @@ use std::collections::hash_map::Entry;
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
 use domain::executions::pools;
+use domain::executions::record::unfinished;
 use domain::executions::wait::inquiry;
+use model::execution::Blocker;
 use model::{Execution, ExecutionContext, Permit, Policy, Resource, Status, Timestamp};
 use store::{Condition, Order, Query as Find, StoreExt};
 
@@ -77,7 +79,7 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
     let mut found = Vec::with_capacity(executions.len());
     for execution in executions {
         let mut policies = Vec::new();
-        let window = execution.awaited_window(now).filter(|_| !execution.is_held);
+        let window = if let Some(Blocker::Window(wait)) = execution.blocker(now) { Some(wait) } else { None };
         let closed = window.map(|wait| format!("The window of policy {} opens on {}.", wait.policy, wait.local_time));
         let keys = if window.is_some() { &[] } else { execution.waits_for.as_slice() };
         for key in keys {
@@ -145,27 +147,34 @@ async fn window_of_task(ctx: &RequestContext, workflow: &Execution, now: Timesta
 }
 
 fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {
+    if execution.status.is_unclaimed() {
+        return Some(match execution.blocker(now) {
+            Some(Blocker::Choices) => WaitReason::Choices,
+            Some(Blocker::Approval) => WaitReason::Response,
+            Some(Blocker::Pause) => WaitReason::Pause,
+            Some(Blocker::Wait(wait)) if wait.awaited.is_some() => WaitReason::Signal,
+            Some(Blocker::Wait(_)) => WaitReason::Time,
+            Some(Blocker::Secret(_)) => WaitReason::Secret,
+            Some(Blocker::Window(_) | Blocker::StartTime(_)) => WaitReason::StartTime,
+            Some(Blocker::Permits) => WaitReason::Policy,
+            // A runner is about to ask the source again.
+            None if execution.secret_wait.is_some() => WaitReason::Secret,
+            None => WaitReason::Runner,
+        });
+    }
     match execution.status {
         Status::Pending => Some(WaitReason::Response),
         Status::Paused => Some(WaitReason::Pause),
-        Status::Delayed if execution.is_held => Some(WaitReason::Pause),
-        Status::Delayed if execution.awaited_signal().is_some() => Some(WaitReason::Signal),
-        Status::Delayed if execution.wait.is_some() => Some(WaitReason::Time),
-        Status::Delayed if execution.awaited_window(now).is_some() => Some(WaitReason::StartTime),
-        Status::Delayed | Status::Requested if !execution.waits_for.is_empty() => Some(WaitReason::Policy),
-        Status::Delayed if execution.secret_wait.is_some() => Some(WaitReason::Secret),
-        Status::Delayed | Status::Requested if execution.earliest_start() > now => Some(WaitReason::StartTime),
-        Status::Delayed | Status::Requested | Status::Scheduled => Some(WaitReason::Runner),
         status if status.is_completed() => None,
-        _ if execution.external.is_some() => Some(WaitReason::OutsideSystem),
+        _ if execution.external.is_some() && execution.lost_node().is_none() => Some(WaitReason::OutsideSystem),
         _ => execution.action_is_workflow.then_some(WaitReason::Tasks),
     }
 }
 
 /// Returns the number of executions that were requested earlier and wait for a runner of the same pool.
 async fn count_ahead(ctx: &RequestContext, execution: &Execution) -> Result<u64> {
-    let waits = Condition::In("status", vec![Status::Requested.into(), Status::Scheduled.into()]);
-    let mut find = Find::filter(waits).and(Condition::Lt("start_timestamp", execution.start_timestamp.into()));
+    let mut find = unfinished::with_status(unfinished::QUEUED)
+        .and(Condition::Lt("start_timestamp", execution.start_timestamp.into()));
     find.conds.extend(pools::condition(ctx.services(), &execution.pool).await?);
     Ok(ctx.services().store.count_up_to(Execution::COLLECTION, &find, MAX_AHEAD).await?)
 }

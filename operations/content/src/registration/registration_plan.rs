@@ -3,17 +3,18 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::packs::{ChangedResource, ResourceChanges};
+use domain::executions::wait::affected::Removal;
 use domain::rules::RuleInput;
 use domain::rules::flow_control::impact::{self, RuleChange};
 use domain::{DomainError, Feature, Result, Services, rules};
-use model::{Config, ConfigSchema, Id, Key, PackResourceKind, ResourceOrigin, Rule, RuleKey, Trigger};
+use model::{Config, ConfigSchema, Id, Key, PackResourceKind, Policy, ResourceOrigin, Rule, RuleKey, Trigger};
 use store::{Query, StoreExt};
 
 use super::pack_registration::{PackRegistration, resource_name};
 use super::pack_resource::{PackResource, ResourceKey};
 use super::request::RegisterOptions;
-use super::resource_origins;
 use super::switches;
+use super::{former_actions, resource_origins};
 use crate::kind::Kind;
 use crate::pack_dir::SYSTEM_PACKS;
 
@@ -30,6 +31,8 @@ pub struct RegistrationPlan {
     added: Vec<PackResource>,
     /// Stored resources to remove.
     pub dropped: Vec<PackResource>,
+    /// All policies before the registration, if it removes anything.
+    pub former_policies: Vec<Policy>,
     pub dropped_schema: Option<Id>,
     /// Resources that stay enabled or disabled, whatever their files say.
     pub kept_states: BTreeMap<ResourceKey, bool>,
@@ -253,6 +256,9 @@ impl RegistrationPlan {
             self.changes.kept = dropped.iter().map(PackResource::to_changed).collect();
             return Ok(());
         }
+        if !dropped.is_empty() {
+            self.former_policies = former_actions::stored_policies(run.services).await?;
+        }
         for resource in dropped {
             let (rules, reference) = (self.remaining_rules(run, &resource).await?.join(", "), resource.reference());
             if !rules.is_empty() && resource.kind() == PackResourceKind::Trigger {
@@ -262,6 +268,9 @@ impl RegistrationPlan {
             }
             if !rules.is_empty() {
                 self.warnings.push(format!("Action {reference} is removed, but rules still use it: {rules}"));
+            }
+            if resource.kind() == PackResourceKind::Action {
+                self.warnings.extend(Removal::DroppedAction(reference).warning(run.services).await?);
             }
             self.warnings.extend(self.warn_of_successor(&resource));
             self.changes.removed.push(resource.to_changed());

@@ -2,9 +2,11 @@
 //!
 //! [`before`] and [`after`] belong to the transaction of the registration.
 
+use domain::executions::wait::affected::Removal;
 use domain::{Result, Services};
 use model::{
-    Action, ActionAlias, ConfigSchema, Id, Policy, SensorOutput, SensorType, Trigger, TriggerType, WebhookSettings,
+    Action, ActionAlias, ConfigSchema, Id, PackRemoval, Policy, SensorOutput, SensorType, Trigger, TriggerType,
+    WebhookSettings,
 };
 use store::Query;
 
@@ -13,8 +15,10 @@ use super::pack_resource::PackResource;
 use super::registration_plan::RegistrationPlan;
 use super::unregister::{delete_all, remove, remove_rule};
 
-/// Removes the dropped resources whose unique keys, such as the URL of a webhook, their successors may need.
+/// Removes the dropped resources whose unique keys, such as the URL of a webhook, their successors may need. Revokes an
+/// unfinished removal of the pack.
 pub async fn before(services: &Services, plan: &RegistrationPlan) -> Result<()> {
+    delete_all::<PackRemoval>(services, &Query::eq("pack", plan.pack.as_str())).await?;
     for resource in &plan.dropped {
         match resource {
             PackResource::Alias(alias) => remove::<ActionAlias>(services, alias.id).await?,
@@ -34,7 +38,7 @@ pub async fn after(services: &Services, plan: &RegistrationPlan, revision: Optio
         let reference = resource.reference();
         match resource {
             PackResource::Action(action) => {
-                former_actions::keep(services, action, revision).await?;
+                former_actions::keep(services, action, revision, &plan.former_policies).await?;
                 remove::<Action>(services, action.id).await?;
             }
             PackResource::Trigger(trigger_type) => {
@@ -56,6 +60,9 @@ pub async fn clean_up(services: &Services, plan: &RegistrationPlan) -> Result<()
     for resource in &plan.dropped {
         let reference = resource.reference();
         tracing::info!(kind = resource.kind().as_str(), reference, "removed, because no file defines it any more");
+        if matches!(resource, PackResource::Action(_)) {
+            Removal::DroppedAction(reference).end_waiting(services).await?;
+        }
         if matches!(resource, PackResource::Sensor(_)) {
             delete_all::<SensorOutput>(services, &Query::eq("ref", reference)).await?;
         }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use domain::executions::wait::affected::Removal;
 use domain::rules::flow_control::impact::{self, RuleChange};
 use domain::{DomainError, Result, Services};
 use model::pack::apply::{ApplyChange, ApplyOperation, ManagedKind};
@@ -74,6 +75,7 @@ impl Inventory {
                 ledger.resources.push(pack);
             } else if ledger.decide_removal(pack, obstacles.get(&name).map(String::as_str)) {
                 self.removed.insert(name.clone());
+                ledger.warnings.extend(Removal::Pack(&name).warning(services).await?);
                 for rule in services.store.find_all::<Rule>(&Query::eq("pack", name.as_str())).await? {
                     ledger.warnings.extend(impact::warnings(services, &rule, RuleChange::Removed).await?);
                 }

@@ -1,6 +1,7 @@
 //! Plans the teams of a manifest, and keeps a maintainer's run within the team's resources.
 
 use api::apply::Manifest;
+use domain::executions::wait::affected::team_warnings;
 use domain::{DomainError, Result, Services};
 use model::pack::apply::{ManagedKind, Setting};
 use model::{Team, Teams};
@@ -13,6 +14,7 @@ use crate::apply::settings::check_new_teams;
 /// Returns the teams after the run.
 pub async fn plan(services: &Services, manifest: &Manifest, ledger: &mut Ledger) -> Result<Teams> {
     let mut unlisted = all_by(services, |team: &Team| team.name.clone()).await?;
+    let before: Teams = unlisted.values().cloned().collect();
     let listed: Vec<Team> = manifest.teams.iter().cloned().map(Team::from).collect();
     for team in &listed {
         ledger.set(unlisted.remove(&team.name).map(Setting::Team), Setting::Team(team.clone()));
@@ -28,6 +30,7 @@ pub async fn plan(services: &Services, manifest: &Manifest, ledger: &mut Ledger)
     }
     let after: Teams = unlisted.into_values().chain(listed).collect();
     check_new_teams(services, &after).await?;
+    ledger.warnings.extend(team_warnings(&*services.store, &before, &after).await?);
     Ok(after)
 }
 

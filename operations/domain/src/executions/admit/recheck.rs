@@ -1,4 +1,4 @@
-//! Whether stored work would still be admitted. Unless it is refused, only caches are read.
+//! Checks that stored work would still be admitted. In the usual case, this reads only caches.
 //!
 //! | admission reads | the start requires |
 //! |---|---|

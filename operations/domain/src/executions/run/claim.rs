@@ -1,14 +1,17 @@
 //! Claims: exactly one runner starts each attempt of an execution.
 
+use std::sync::Arc;
+
 use model::execution::context::{Field, TaskLink};
-use model::{Claim, Execution, Id, RunnerInfo, Status, Timestamp, Versioned};
+use model::{Claim, Execution, Id, RunnerInfo, Status, Teams, Timestamp, Versioned};
 use serde_json::{Value, json};
 
 use super::completion_triggers::reports_failure;
 use super::post_run::needs_post_run;
+use crate::access::acting::follow_pack;
 use crate::executions::StoredExecution;
 use crate::executions::record::update::{advance, require_attempt, set_result, update, update_known};
-use crate::executions::wait::hold::require_startable;
+use crate::executions::wait::start_check::require_startable;
 use crate::{DomainError, Result, Services};
 
 /// Claims an execution for a runner. One compare-and-set changes its status from requested, delayed or scheduled to
@@ -36,13 +39,15 @@ pub async fn claim_and_finish(
     update_known(services, execution, |execution, now| start.apply(execution, now)).await
 }
 
-/// The start of an attempt that its workflows and its window allow.
+/// The start of an attempt that has passed its [check](require_startable).
 pub(crate) struct Start {
     claim: Claim,
     runner_info: RunnerInfo,
     /// Set if the runner starts nothing.
     outcome: Option<(Status, Value)>,
     needs_post_run: bool,
+    /// Set for the work of a team, which may have been renamed.
+    teams: Option<Arc<Teams>>,
 }
 
 impl Start {
@@ -61,11 +66,16 @@ impl Start {
             }
             None => false,
         };
-        Ok(Self { claim, runner_info, outcome, needs_post_run })
+        let has_team = execution.context.server.acting_team.is_present();
+        let teams = if has_team { Some(services.rbac.teams().await?) } else { None };
+        Ok(Self { claim, runner_info, outcome, needs_post_run, teams })
     }
 
     pub fn apply(&self, execution: &mut Execution, now: Timestamp) -> Result<()> {
         begin_attempt(execution, &self.claim, &self.runner_info, now)?;
+        if let Some(teams) = &self.teams {
+            follow_pack(teams, execution);
+        }
         if let Some((status, result)) = &self.outcome {
             advance(execution, *status, now)?;
             set_result(execution, result.clone());
@@ -77,15 +87,9 @@ impl Start {
 
 /// Changes an execution as a claim does.
 fn begin_attempt(execution: &mut Execution, claim: &Claim, runner_info: &RunnerInfo, now: Timestamp) -> Result<()> {
-    // Its job may be older than a hold, which has taken its permits.
-    if execution.is_held || (execution.permits.is_empty() && !execution.waits_for.is_empty()) {
+    // Its job may be older than the blocker. The scheduler has judged the times, and this node's clock may lag behind.
+    if execution.blocker(now.max(execution.earliest_start())).is_some() {
         return Err(DomainError::Superseded(format!("{} has to be scheduled again", execution.id)));
-    }
-    if !execution.awaited_approvals.is_empty() {
-        return Err(DomainError::Superseded(format!("{} waits for approval", execution.id)));
-    }
-    if execution.awaits_choices {
-        return Err(DomainError::Superseded(format!("{} waits for its choices", execution.id)));
     }
     let released = execution.released_at.take();
     if !can_restart_workflow(execution) {

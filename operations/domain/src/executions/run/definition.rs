@@ -13,7 +13,7 @@ use crate::executions::admit::deferred_defaults::DeferredDefaults;
 use crate::executions::record::secrets;
 use crate::executions::run::attempt_secrets::AttemptSecrets;
 use crate::executions::show::mask;
-use crate::rendering::pack_config::{config_context, limited_config_context};
+use crate::rendering::pack_config::{config_context, config_secrets, limited_config_context};
 use crate::secrets::declared::can_mark;
 use crate::secrets::external_secrets::SecretValues;
 use crate::secrets::masking::SecretTexts;
@@ -102,6 +102,11 @@ impl Plan {
             true => Box::pin(limited_config_context(services, &self.action.pack, user, &authors)).await?,
             false => Object::new(),
         };
+        // They may have been rotated since the admission.
+        let of_config = match config.is_empty() {
+            true => SecretTexts::default(),
+            false => Box::pin(config_secrets(services, &self.action.pack, &config)).await?,
+        };
         let mut vars = Object::new();
         if needs_context([action, runner], GivenParameters::new(given, true)) {
             vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));
@@ -114,7 +119,9 @@ impl Plan {
             })
         };
         let reader = DatastoreCaller { user: key_user, trusted: false };
-        Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await
+        let (rendered, mut texts) = Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await?;
+        texts.extend(&of_config);
+        Ok((rendered, texts))
     }
 
     /// Returns the values of secret parameters, except defaults, which everybody can read in the action's metadata.

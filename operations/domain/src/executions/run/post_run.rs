@@ -15,7 +15,7 @@ use crate::executions::StoredExecution;
 use crate::executions::admit::{AdmittedExecution, awaited_approvals, consents, submit};
 use crate::executions::run::rule_keys;
 use crate::triggers::ACTION_TRIGGER;
-use crate::triggers::ownership::team_of_execution;
+use crate::triggers::ownership::team_of_report;
 use crate::{DomainError, Result, Services};
 
 /// Returns `true` if a notification, a policy, a workflow or a rule depends on the execution's
@@ -55,7 +55,7 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
         }
         for instance in &mut instances {
             let teams = services.rbac.teams().await?;
-            instance.team = team_of_execution(&teams, &execution).map(|team| team.name.clone());
+            instance.team = team_of_report(&teams, &instance.trigger, &execution).map(|team| team.name.clone());
         }
         if is_too_large {
             store_individually(services, &execution, std::mem::take(&mut instances)).await?;
@@ -83,7 +83,8 @@ pub(crate) async fn report_postponed_retry(services: &Services, retry: &Executio
     if services.store.read::<TriggerInstance>(instance.id).await?.is_some() {
         return Ok(());
     }
-    instance.team = team_of_execution(&*services.rbac.teams().await?, &attempt).map(|team| team.name.clone());
+    let teams = services.rbac.teams().await?;
+    instance.team = team_of_report(&teams, &instance.trigger, &attempt).map(|team| team.name.clone());
     store_individually(services, &attempt, vec![instance]).await
 }
 

@@ -1,5 +1,6 @@
-//! What an execution waits for: a time, a window, permits, a person, a signal, or the end of a pause.
+//! Waiting for a time, a window, permits, a person, a signal, or the end of a pause.
 
+pub mod affected;
 pub mod approval;
 pub mod approval_settings;
 pub mod choices;
@@ -8,5 +9,6 @@ pub mod inquiry;
 pub mod permits;
 pub mod schedule;
 pub mod secret_source;
+pub(crate) mod start_check;
 pub mod waits;
 pub mod window;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bus::Queue;
+use model::execution::Blocker;
 use model::{Execution, Status, Timestamp, Versioned};
 
 use crate::executions::StoredExecution;
@@ -34,36 +35,28 @@ pub enum NextStep {
 
 /// Decides about an execution that may have been requested, delayed or admitted before.
 pub async fn next_step(services: &Services, execution: &Execution) -> Result<NextStep> {
-    if !matches!(execution.status, Status::Requested | Status::Delayed | Status::Scheduled) {
+    if !execution.status.is_unclaimed() {
         return Ok(NextStep::Nothing);
     }
-    if execution.awaits_choices {
-        return Ok(NextStep::ReviewChoices);
-    }
-    // The end of its approvals enqueues it again.
-    if !execution.awaited_approvals.is_empty() {
-        return Ok(NextStep::Nothing);
-    }
-    if execution.is_held {
-        return Ok(NextStep::ReviewHold);
-    }
-    if let Some(wait) = &execution.wait {
-        let end = execution.earliest_start();
-        return Ok(if wait.has_begun && end > services.now() { NextStep::Delay(end) } else { NextStep::ReviewWait });
-    }
-    // It keeps its permits while it waits for a secret.
-    if let Some(wait) = execution.secret_wait.as_ref().filter(|wait| wait.retry_at > services.now()) {
-        return Ok(NextStep::Delay(wait.retry_at));
-    }
-    // The commit that stored its permits also let it run.
-    if !execution.permits.is_empty() {
-        return Ok(NextStep::Run);
-    }
-    if let Some(step) = super::window::next_step(services, execution).await? {
+    let now = services.now();
+    let start = match execution.blocker(now) {
+        Some(Blocker::Choices) => return Ok(NextStep::ReviewChoices),
+        // The end of its approvals enqueues it again.
+        Some(Blocker::Approval) => return Ok(NextStep::Nothing),
+        Some(Blocker::Pause) => return Ok(NextStep::ReviewHold),
+        Some(Blocker::Wait(wait)) => {
+            let end = execution.earliest_start();
+            return Ok(if wait.has_begun && end > now { NextStep::Delay(end) } else { NextStep::ReviewWait });
+        }
+        Some(Blocker::Secret(wait)) => return Ok(NextStep::Delay(wait.retry_at)),
+        Some(Blocker::StartTime(start)) => Some(start),
+        // The commit that stored its permits also let it run.
+        None if !execution.permits.is_empty() => return Ok(NextStep::Run),
+        // The current policies decide about these.
+        Some(Blocker::Window(_) | Blocker::Permits) | None => None,
+    };
+    if let Some(step) = super::window::next_step(services, execution).await?.or(start.map(NextStep::Delay)) {
         return Ok(step);
-    }
-    if execution.earliest_start() > services.now() {
-        return Ok(NextStep::Delay(execution.earliest_start()));
     }
     let limits = limits_for(services, execution).await?;
     let is_free = limits.is_empty() && execution.waits_for.is_empty();

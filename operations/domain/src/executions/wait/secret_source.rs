@@ -27,7 +27,7 @@ pub async fn wait_for_source(services: &Services, id: Id, error: &ResolveError) 
     let max_wait = services.secret_resolver.options().max_wait;
     let mut has_expired = false;
     let delayed = update(services, id, |execution, now| {
-        if !matches!(execution.status, Status::Requested | Status::Scheduled | Status::Delayed) {
+        if !execution.status.is_unclaimed() {
             return Err(DomainError::Superseded(format!("{id} is {}", execution.status)));
         }
         let since = execution.secret_wait.as_ref().map_or(now, |wait| wait.since);

@@ -2,10 +2,12 @@
 
 use std::collections::HashSet;
 
-use model::{Execution, GrantedPermit, Id, Permit, Status, Timestamp, Versioned};
+use bus::Queue;
+use model::{Execution, GrantedPermit, Id, Permit, Policy, Status, Timestamp, Versioned};
 use store::{Query, StoreExt};
 
 use super::Limit;
+use super::limits::lacks_permit;
 use crate::executions::StoredExecution;
 use crate::executions::record::update::{advance, change_stored, update};
 use crate::{DomainError, Result, Services};
@@ -22,7 +24,7 @@ pub enum AdmitOutcome {
 
 /// Returns `true` if an execution has not run yet and has no permits.
 pub fn needs_permits(execution: &Execution) -> bool {
-    matches!(execution.status, Status::Requested | Status::Delayed | Status::Scheduled) && execution.permits.is_empty()
+    execution.status.is_unclaimed() && execution.permits.is_empty()
 }
 
 /// Stores the granted permits, all or none, and admits the execution: a `delayed` one becomes `requested`. `known`
@@ -53,6 +55,29 @@ pub async fn admit(
         Err(DomainError::Conflict { .. }) => Ok(AdmitOutcome::SlotTaken),
         Err(error) => Err(error),
     }
+}
+
+/// Fails with [`DomainError::Superseded`] if a policy was added while the execution waited for a runner. It is then
+/// scheduled again.
+pub(crate) async fn require_held(services: &Services, execution: &Execution) -> Result<()> {
+    if !lacks_permit(services, execution).await? {
+        return Ok(());
+    }
+    // The scheduler's node may be ahead of this one.
+    services.catalog.forget::<Policy>();
+    if !lacks_permit(services, execution).await? {
+        return Ok(());
+    }
+    let waiting = Box::pin(update(services, execution.id, |stored, _| {
+        let has_too_few =
+            stored.status.is_unclaimed() && !stored.permits.is_empty() && stored.permits == execution.permits;
+        if has_too_few {
+            stored.give_up_permits();
+        }
+        Ok(has_too_few)
+    }));
+    services.enqueue_execution(Queue::Schedule, waiting.await?).await;
+    Err(DomainError::Superseded(format!("{} lacks a permit", execution.id)))
 }
 
 /// Maximum number of times that [`assign_free_slots`] looks for slots before it leaves an execution uncounted.

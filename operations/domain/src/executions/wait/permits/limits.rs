@@ -38,11 +38,18 @@ pub(super) fn threshold_of(policy: &Policy) -> Option<u32> {
     (is_concurrency(policy) && policy.enabled).then(|| u32::try_from(threshold.max(0)).unwrap_or(u32::MAX))
 }
 
+/// Returns `true` if a concurrency policy of the action has granted the execution no permit.
+pub(super) async fn lacks_permit(services: &Services, execution: &Execution) -> Result<bool> {
+    let is_held = |policy: &Policy| execution.permits.iter().any(|held| held.key.starts_with(&policy.id.to_string()));
+    let policies = services.catalog.policies_of(&execution.action).await?;
+    Ok(policies.iter().any(|policy| threshold_of(policy).is_some() && !is_held(policy)))
+}
+
 /// Returns the limits that the action's enabled policies put on this execution.
 pub async fn limits_for(services: &Services, execution: &Execution) -> Result<Vec<Limit>> {
     let policies = services.catalog.policies_of(&execution.action).await?;
     let by_attributes = policies.iter().filter(|policy| policy.policy_type == ATTRIBUTE_CONCURRENCY_POLICY);
-    if policies.is_empty() {
+    if !policies.iter().any(|policy| is_concurrency(policy)) {
         return Ok(Vec::new());
     }
     // An execution whose parameters can't be read fails as soon as it runs.

@@ -16,6 +16,7 @@ use coordinator::CoordinatorError;
 
 use crate::DomainError;
 
+pub(crate) use admit::require_held;
 pub use admit::{AdmitOutcome, admit, assign_free_slots, mark_waiting, needs_permits};
 pub use limits::{Limit, limits_for};
 pub use reconcile::{ReconcileReport, reconcile, reconcile_all};

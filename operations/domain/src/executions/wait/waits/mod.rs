@@ -25,7 +25,7 @@ use crate::{DomainError, Feature, Result, Services};
 pub const RUNNER: &str = "wait";
 
 /// Checks the request for a wait or a signal, and fixes the end of a wait. Leaves other executions as they are.
-pub(super) fn admit(services: &Services, plan: &Plan, execution: &mut Execution) -> Result<()> {
+pub(crate) fn admit(services: &Services, plan: &Plan, execution: &mut Execution) -> Result<()> {
     if [RUNNER, signals::RUNNER].contains(&plan.runner.name.as_str()) {
         services.require(Feature::WAITS)?;
     }

@@ -1,0 +1,37 @@
+//! The policies that apply to an action.
+
+use std::sync::Arc;
+
+use model::{Action, DroppedAction, Policy};
+use store::{Order, Query, StoreError};
+
+use super::Catalog;
+
+impl Catalog {
+    /// Returns the enabled policies of an action: its own, the windows whose patterns cover it, and those that it had when
+    /// its pack dropped it.
+    pub async fn policies_of(&self, action: &str) -> Result<Arc<Vec<Arc<Policy>>>, StoreError> {
+        let load = async { Ok(Some(Arc::new(Box::pin(self.read_policies(action)).await?))) };
+        Ok(self.caches.policies.get(action, load).await?.unwrap_or_default())
+    }
+
+    async fn read_policies(&self, action: &str) -> Result<Vec<Arc<Policy>>, StoreError> {
+        let by_name = self.several(Query::all().order(Order::Asc("name")));
+        let all = self.caches.all_policies.get("", by_name).await?.unwrap_or_default();
+        let mut found = Vec::from_iter(all.iter().filter(|policy| policy.covers(action)).cloned());
+        // Read last, because the commit that removes policies may come in between.
+        if let Some(dropped) = self.one::<DroppedAction>("ref", action).await?
+            && self.one::<Action>("ref", action).await?.is_none_or(|registered| registered.id == dropped.action.id)
+        {
+            for kept in &dropped.policies {
+                if found.iter().all(|policy| policy.slot() != kept.slot()) {
+                    // A policy that has moved to the action's new name governs both, with the same permits.
+                    let moved = all.iter().find(|policy| policy.id == kept.id && policy.slot() == kept.slot());
+                    found.push(moved.map_or_else(|| Arc::new(kept.clone()), Arc::clone));
+                }
+            }
+        }
+        found.retain(|policy| policy.enabled);
+        Ok(found)
+    }
+}
