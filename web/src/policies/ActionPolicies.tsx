@@ -2,6 +2,7 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { uidOf, usePermissions } from "../permissions.ts";
 import { ListLimit } from "../ui/ListLimit.tsx";
+import { covers } from "./covers.ts";
 import { describePolicy } from "./describe.ts";
 import { usePolicies } from "./queries.ts";
 
@@ -9,7 +10,7 @@ import { usePolicies } from "./queries.ts";
 export function ActionPolicies({ action }: { action: string }): ReactNode {
   const canCreate = usePermissions([{ permission: "policy_create", uid: uidOf("policy", action) }])?.[0];
   const policies = usePolicies();
-  const own = policies.data?.filter(policy => policy.resource_ref === action) ?? [];
+  const own = policies.data?.filter(policy => covers(policy, action)) ?? [];
   if (own.length === 0 && !canCreate) return null;
   return (
     <section aria-label="Policies">

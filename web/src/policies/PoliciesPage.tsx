@@ -9,6 +9,7 @@ import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
 import { hasWords } from "../ui/words.ts";
 import { describePolicy } from "./describe.ts";
+import { PolicyTarget } from "./PolicyTarget.tsx";
 import { policiesQuery } from "./queries.ts";
 
 const route = getRouteApi("/policies");
@@ -78,9 +79,7 @@ export function PoliciesPage(): ReactNode {
                   </Link>
                 </td>
                 <td data-label="Action">
-                  <Link to="/actions/$ref" params={{ ref: policy.resource_ref }}>
-                    {policy.resource_ref}
-                  </Link>
+                  <PolicyTarget target={policy.resource_ref} />
                 </td>
                 <td data-label="Effect">
                   {describePolicy(policy)}

@@ -21,6 +21,7 @@ import { Conflict, isOvertaken } from "../ui/Conflict.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { curlCommand } from "../ui/commands.ts";
 import { textOfValues } from "../ui/diff.ts";
+import { covers } from "./covers.ts";
 
 /** Fields that all policies have, beside the parameters of their types. */
 const COMMON: Schemas = {
@@ -70,7 +71,7 @@ export function PolicyForm({ type, stored, action, onSaved }: Props): ReactNode 
       if (old) return changePolicy(old.ref, input, version);
       // The server takes policies for actions that don't exist yet; here it is a slip.
       const actions = canListActions ? await client.ensureQueryData(actionsQuery) : null;
-      if (actions && !actions.some(action => action.ref === input.resource_ref)) {
+      if (actions && !actions.some(action => covers(input, action.ref))) {
         throw new ApiError(400, "Action not found.", null, null, "action_ref");
       }
       return createPolicy(input, key);

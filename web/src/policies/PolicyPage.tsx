@@ -12,6 +12,7 @@ import { useBackKey } from "../ui/useBackKey.ts";
 import { describePolicy } from "./describe.ts";
 import { PermitList } from "./PermitList.tsx";
 import { PolicyForm } from "./PolicyForm.tsx";
+import { PolicyTarget } from "./PolicyTarget.tsx";
 import { policyQuery, policyTypesQuery } from "./queries.ts";
 
 const route = getRouteApi("/policies/$ref");
@@ -39,10 +40,7 @@ export function PolicyPage(): ReactNode {
         </nav>
         <h1>{ref}</h1>
         <p>
-          <Link to="/actions/$ref" params={{ ref: policy.resource_ref }}>
-            {policy.resource_ref}
-          </Link>
-          : {describePolicy(policy)}
+          <PolicyTarget target={policy.resource_ref} />: {describePolicy(policy)}
           {!policy.enabled && " (disabled)"}
         </p>
       </header>

@@ -13,6 +13,8 @@ use api::policies::{
 use auth::{Permission, Target};
 use content::checks;
 use domain::executions::admit::authorship::SavedContent;
+use domain::executions::wait::window;
+use http::StatusCode;
 use model::Versioned;
 use store::Order;
 
@@ -20,7 +22,8 @@ use super::refuse_system_pack;
 use crate::api::definition_warnings::with_warnings;
 use crate::auth::authorization;
 use crate::http::{
-    Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, RouteAccess, Spec, View,
+    ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, RouteAccess, Spec,
+    View,
 };
 use crate::routes::routes_of;
 
@@ -71,6 +74,7 @@ impl Handler for CreatePolicy {
         ctx.require(Permission::PolicyCreate, Target::in_pack("policy", &policy.pack, &policy.name))?;
         require_action(&ctx, &policy.resource_ref)?;
         super::teams::check_limits(&ctx, &policy.pack, |limits| limits.check_policy(&policy)).await?;
+        window::require_support(ctx.services(), &policy).await?;
         SavedContent::from_policy(&policy).record_author(ctx.services(), &ctx.identity.user).await?;
         ctx.insert(&policy).await?;
         let response = Response::created(&policy)?;
@@ -96,6 +100,7 @@ impl Handler for UpdatePolicy {
             require_action(&ctx, &doc.resource_ref)?;
         }
         super::teams::check_limits(&ctx, &doc.pack, |limits| limits.check_policy(&doc)).await?;
+        window::require_support(ctx.services(), &doc).await?;
         if SavedContent::from_policy(&old).author(ctx.services()).await?.as_ref() == Some(&ctx.identity.user) {
             SavedContent::from_policy(&doc).record_author(ctx.services(), &ctx.identity.user).await?;
         }
@@ -117,8 +122,12 @@ impl Handler for DeletePolicy {
 }
 
 /// Returns 403 unless the caller may put a policy on this action. A policy can block or repeat everybody's executions, so
-/// permission to run the action isn't enough.
+/// permission to run the action isn't enough. A pattern needs the permission on its pack, or else an administrator.
 pub(super) fn require_action(ctx: &RequestContext, action: &str) -> Result<()> {
+    if action.ends_with('*') && !action.contains('.') && !ctx.identity.is_admin() {
+        let fault = "Only an administrator can put a policy on the actions of several packs.";
+        return Err(ApiError::new(StatusCode::FORBIDDEN, fault));
+    }
     authorization::require_on(&ctx.identity, Permission::ActionModify, &Target::action(action))
 }
 

@@ -229,7 +229,7 @@ impl PackSource {
         for file in &self.metadata {
             let field = if file.kind == FileKind::Sensor { "class_name" } else { "name" };
             let mut unique = BTreeMap::from([(field, format!("the {} {}", file.kind.as_str(), file.content[field]))]);
-            if file.kind == FileKind::Policy {
+            if file.kind == FileKind::Policy && file.text("/policy_type") != model::Policy::WINDOW {
                 let (kind, action) = (file.text("/policy_type"), file.text("/resource_ref"));
                 unique.insert("policy_type", format!("a policy of the type {kind} for {action}"));
             } else if file.kind == FileKind::Webhook {
