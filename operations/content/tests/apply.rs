@@ -175,6 +175,8 @@ impl Node {
             self.rows(|role: &Role| json!(role.name)).await,
             self.is_echo_enabled().await,
             (["packs/shop/pack.yaml", "packs/only1/pack.yaml", "packs/only2/pack.yaml", "configs/shop.yaml"].map(file)),
+            self.rows(|policy: &model::Policy| json!(policy.reference)).await,
+            self.store.count_all::<Action>(&Query::all()).await.unwrap(),
         ])
     }
 

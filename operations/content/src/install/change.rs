@@ -11,7 +11,7 @@ use domain::Services;
 use domain::services::catalog::registered_revision;
 use domain::storage::conflict_retries::ConflictRetries;
 use futures::future::BoxFuture;
-use model::{Id, PackDeployment, PackNodeStatus, PendingRegistration, Resource, Timestamp};
+use model::{Id, PackDeployment, PackNodeStatus, PackRemoval, PendingRegistration, Resource, Timestamp};
 use store::{Batch, Query, StoreError, StoreExt};
 use tokio::sync::Mutex;
 
@@ -157,6 +157,7 @@ impl Change {
                 let pending = old.and_then(|old| old.registering.clone());
                 new.registering = if is_edit { pending.or(entry) } else { entry.or(pending) };
                 batch.put(stored.as_ref(), new);
+                batch.delete::<PackRemoval>(PackRemoval::derive_id(&new.pack), None);
                 let Some(old) = old.cloned() else { continue };
                 self.files.replaced.insert(old.pack.clone(), registered_revision(&old));
                 if old.content == new.content && old.origin.pin == new.origin.pin {

@@ -20,10 +20,9 @@ use super::planning::staging::{StagedPack, missing, stage};
 use super::python::import_check;
 use super::python::virtualenv::{self, BuildRequest, Requester};
 use super::source::{Source, SourceLocation};
-use super::{InstallContext, InstallRequest, SYSTEM_PACKS};
+use super::{InstallContext, InstallRequest, SYSTEM_PACKS, removal};
 use crate::error::{InstallError, Result};
 use crate::registration::register::RegisterRequest;
-use crate::registration::unregister::unload;
 use crate::revisions::activation;
 
 /// Maximum number of changed resources among the lines of progress.
@@ -415,8 +414,9 @@ pub async fn download(
 /// Removes packs: their resources, files and virtualenvs. Configurations and datastore keys stay.
 pub async fn uninstall(context: &InstallContext, packs: &[String]) -> Result<()> {
     refuse_system_packs(packs)?;
-    unload(&context.services, packs).await?;
-    delete(context, packs, true).await
+    removal::remove(&context.services, packs).await?;
+    packs.iter().for_each(|pack| context.progress.report(format!("removed {pack}")));
+    Ok(())
 }
 
 /// Removes the files of packs and, if requested, their virtualenvs, but not their resources.

@@ -14,6 +14,7 @@ pub mod nodes;
 pub mod planning;
 pub mod proxies;
 pub mod python;
+mod removal;
 mod request;
 pub mod source;
 

@@ -1,6 +1,9 @@
 //! Removal of a pack's resources from the store. Its files, its configuration file and its datastore keys stay.
 
+use domain::executions::wait::affected::Removal;
 use domain::secrets::former_secrets;
+use domain::storage::conflict_retries::ConflictRetries;
+use domain::storage::transaction::Transaction;
 use domain::{DomainError, Result, Services, rules};
 use model::{
     Action, ActionAlias, Config, ConfigSchema, DroppedAction, Id, Pack, Policy, Resource, ResourceOrigin, Rule,
@@ -8,7 +11,7 @@ use model::{
 };
 use store::{Condition, Query, StoreExt};
 
-use super::former_actions::keep_for_masking;
+use super::former_actions;
 use super::resource_origins;
 use crate::pack_dir::SYSTEM_PACKS;
 
@@ -18,32 +21,60 @@ pub async fn unload(services: &Services, packs: &[String]) -> Result<()> {
         return Err(DomainError::Invalid(format!("Unregister includes an unregisterable pack - {system}.")));
     }
     for pack in packs {
-        let of_pack = Query::eq("pack", pack.as_str());
-        // Sensors and rules come first, so that nothing starts actions that are being deleted.
-        delete_all::<SensorType>(services, &of_pack).await?;
-        delete_all::<SensorOutput>(services, &Query::filter(Condition::Prefix("ref", format!("{pack}.")))).await?;
-        for rule in services.store.find_all::<Rule>(&of_pack).await? {
-            remove_rule(services, rule.id).await?;
+        let mut retries = ConflictRetries::default();
+        loop {
+            let transaction = Transaction::begin(services);
+            let changes = async {
+                delete_resources(transaction.services(), pack).await?;
+                delete_remains(transaction.services(), pack).await
+            };
+            if transaction.finish(Box::pin(changes).await, &mut retries).await? {
+                break;
+            }
         }
-        delete_all::<WebhookSettings>(services, &of_pack).await?;
-        delete_all::<TriggerType>(services, &of_pack).await?;
-        delete_all::<Trigger>(services, &of_pack).await?;
-        delete_all::<Policy>(services, &of_pack).await?;
-        delete_all::<ActionAlias>(services, &of_pack).await?;
-        for dropped in services.store.find_all::<DroppedAction>(&of_pack).await? {
-            keep_for_masking(services, &dropped.action).await?;
-        }
-        for action in services.store.find_all::<Action>(&of_pack).await? {
-            keep_for_masking(services, &action).await?;
-            remove::<Action>(services, action.id).await?;
-        }
-        let origins = services.store.ids(ResourceOrigin::COLLECTION, &of_pack).await?;
-        resource_origins::write(services, &[], &origins).await?;
-        delete_all::<ConfigSchema>(services, &of_pack).await?;
-        delete_all::<Config>(services, &of_pack).await?;
-        delete_all::<Pack>(services, &Query::eq("ref", pack.as_str())).await?;
+        after_commit(services, pack).await?;
     }
     Ok(())
+}
+
+/// Deletes a pack's resources in a transaction. Its actions, their policies and its configuration remain for cleanup tasks.
+pub(crate) async fn delete_resources(services: &Services, pack: &str) -> Result<()> {
+    let of_pack = Query::eq("pack", pack);
+    let (policies, revision) =
+        (former_actions::stored_policies(services).await?, services.catalog.revision(pack).await?);
+    delete_all::<SensorType>(services, &of_pack).await?;
+    for rule in services.store.find_all::<Rule>(&of_pack).await? {
+        remove_rule(services, rule.id).await?;
+    }
+    delete_all::<WebhookSettings>(services, &of_pack).await?;
+    delete_all::<TriggerType>(services, &of_pack).await?;
+    delete_all::<Trigger>(services, &of_pack).await?;
+    delete_all::<Policy>(services, &of_pack).await?;
+    delete_all::<ActionAlias>(services, &of_pack).await?;
+    for action in services.store.find_all::<Action>(&of_pack).await? {
+        former_actions::keep(services, &action, revision, &policies).await?;
+        remove::<Action>(services, action.id).await?;
+    }
+    former_actions::keep_for_cleanup(services, pack, &policies).await?;
+    let origins = services.store.ids(ResourceOrigin::COLLECTION, &of_pack).await?;
+    resource_origins::write(services, &[], &origins).await?;
+    delete_all::<Pack>(services, &Query::eq("ref", pack)).await
+}
+
+/// Deletes what [`delete_resources`] leaves, in a transaction.
+pub(crate) async fn delete_remains(services: &Services, pack: &str) -> Result<()> {
+    let of_pack = Query::eq("pack", pack);
+    for dropped in services.store.find_all::<DroppedAction>(&of_pack).await? {
+        former_actions::keep_for_masking(services, &dropped.action).await?;
+    }
+    delete_all::<ConfigSchema>(services, &of_pack).await?;
+    delete_all::<Config>(services, &of_pack).await
+}
+
+/// Ends the executions that wait for a pack that is gone, and deletes the output of its sensors.
+pub(crate) async fn after_commit(services: &Services, pack: &str) -> Result<()> {
+    Removal::Pack(pack).end_waiting(services).await?;
+    delete_all::<SensorOutput>(services, &Query::filter(Condition::Prefix("ref", format!("{pack}.")))).await
 }
 
 pub(crate) async fn delete_all<T: Resource>(services: &Services, query: &Query) -> Result<()> {

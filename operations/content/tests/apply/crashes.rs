@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use content::install::{edit, history, install, mounted};
+use content::install::{edit, history, install, mounted, uninstall};
 use content::{InstallRequest, RegisterOptions};
-use model::{PackDeployment, PendingRegistration};
+use model::{PackDeployment, PackRemoval, PendingRegistration};
 
 use super::*;
 
@@ -16,6 +16,7 @@ enum Way {
     Edit,
     Register,
     Mount,
+    Remove,
 }
 
 impl Node {
@@ -77,6 +78,16 @@ impl Node {
                 copy_to(&self.dir.path().join("packs/local"), "local");
                 register(services, &request("local")).await?;
             }
+            Way::Remove if number == 1 => uninstall(&self.context, &["only2".to_owned()]).await?,
+            Way::Remove => {
+                let source = manifest["packs"][1]["source"].as_str().unwrap();
+                let policy =
+                    "{name: p, resource_ref: only2.a, policy_type: action.concurrency, parameters: {threshold: 1}}";
+                write(&Path::new(source).join("policies/p.yaml"), policy);
+                write(&Path::new(source).join("actions/a.yaml"), "{name: a, runner_type: noop}");
+                let request = InstallRequest { packs: vec![source.to_owned()], ..InstallRequest::default() };
+                install(&self.context, &request, &CancellationToken::new()).await?;
+            }
             Way::Mount => {
                 let file = self.dir.path().join("mounted.yaml");
                 write(&file, &manifest["overrides"]["core"].to_string());
@@ -105,18 +116,23 @@ impl Node {
         (has_succeeded, has_met_fault)
     }
 
-    /// Lets the journal entry of `shop` expire, and runs the regular check until it is gone.
+    /// Lets the journal entries expire, and runs the regular check until they are gone.
     async fn recover(&self) {
         self.context.services.leases.has_expired(&self.shop().await, Duration::ZERO);
+        let removals = async || self.store.find_all::<PackRemoval>(&Query::all()).await.unwrap();
+        for entry in removals().await {
+            self.context.services.leases.has_expired(&entry, Duration::ZERO);
+        }
+        let is_unfinished = async || self.shop().await.registering.is_some() || !removals().await.is_empty();
         tokio::time::pause();
         tokio::time::advance(Duration::from_secs(30)).await;
         tokio::time::resume();
         let completed = async {
-            while self.shop().await.registering.is_some() {
+            while is_unfinished().await {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        if self.shop().await.registering.is_some() {
+        if is_unfinished().await {
             tokio::select! {
                 completed = tokio::time::timeout(TIMEOUT, completed) => completed.unwrap(),
                 () = sync::run_sync(&self.context, CancellationToken::new()) => unreachable!(),
@@ -134,7 +150,7 @@ async fn every_change_is_all_or_nothing_after_a_fault_at_any_step() {
     for fault in [Fault::CrashBefore, Fault::CrashAfter, Fault::Error, Fault::LostResponse] {
         let node = Node::in_use().await;
         node.store.0.fault.set(fault).unwrap();
-        for way in [Way::Apply, Way::Install, Way::RollBack, Way::Edit, Way::Register, Way::Mount] {
+        for way in [Way::Apply, Way::Install, Way::RollBack, Way::Edit, Way::Register, Way::Mount, Way::Remove] {
             let mut states = Vec::new();
             for number in [1, 2] {
                 assert!(node.attempt(way, number, -1).await.0, "{way:?}");
@@ -152,7 +168,12 @@ async fn every_change_is_all_or_nothing_after_a_fault_at_any_step() {
                 if has_succeeded || way == Way::Apply {
                     assert_eq!(has_changed, has_succeeded, "{case}");
                 }
-                target = if has_changed { 3 - target } else { target };
+                if has_changed && way == Way::Remove {
+                    assert_eq!(history::of_pack(&node.context.services, "only2").await.unwrap(), [], "{case}");
+                    assert!(node.attempt(way, 2, -1).await.0, "{case}");
+                } else if has_changed {
+                    target = 3 - target;
+                }
                 if !has_met_fault {
                     assert!(has_succeeded, "{case}");
                     break;

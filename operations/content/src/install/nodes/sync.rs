@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use bus::{Event, SubscriptionItem, Topic};
 use futures::future::BoxFuture;
-use model::{Backoff, Config, Id, PackDeployment, PackOverrides, PythonSettings, Resource, Timestamp, Versioned};
+use model::{
+    Backoff, Config, Id, PackDeployment, PackOverrides, PackRemoval, PythonSettings, Resource, Timestamp, Versioned,
+};
 use store::{Query, StoreExt};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -16,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use super::node_status;
 use crate::error::{Result, blocking};
 use crate::install::python::virtualenv::{self, BuildRequest};
-use crate::install::{InstallContext, change, packs_root, proxies};
+use crate::install::{InstallContext, change, packs_root, proxies, removal};
 use crate::registration::config_sync;
 pub use crate::registration::upsert::announce;
 use crate::revisions::activation::Obstacle;
@@ -137,6 +139,13 @@ impl SyncState {
 
 /// Checks all packs once: starts missing deployments, removes withdrawn packs. Returns the time until the next check.
 async fn sync_once(context: &InstallContext, work: &mut SyncState) -> Result<Duration> {
+    for entry in context.services.store.find_all::<PackRemoval>(&Query::all()).await? {
+        if (entry.awaits_workflows || context.services.leases.has_expired(&entry, REGISTRATION_TTL))
+            && let Err(error) = removal::resume(&context.services, &entry.pack).await
+        {
+            tracing::warn!(pack = entry.pack, %error, "can't complete the removal of the pack yet");
+        }
+    }
     let deployments = context.services.store.find_all::<PackDeployment>(&Query::all()).await?;
     for found in &deployments {
         let deployment = &found.doc;
