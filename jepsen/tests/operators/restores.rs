@@ -167,6 +167,10 @@ async fn lost_postgresql_is_replaced_without_setting_mongodb_back() -> Result<()
     lab.operate(0, &["backup", whole])?;
     let newer = start(&api, "newer", "orquesta", &asks).await?;
     until_reason(&api, &newer, "response").await;
+    let tasks = json!({"wait": {"action": "core.wait signal=\"x\" timeout=\"1h\""}, "later": {"action": "core.noop", "delay": 3600}});
+    let waits = start(&api, "waits", "orquesta", &json!({"version": 1.0, "tasks": tasks})).await?;
+    let count_delayed = || async { api.get("/v1/executions?status=delayed").await.ok()?.as_array().map(Vec::len) };
+    eventually("both tasks wait", TEST_TIMEOUT, || async { count_delayed().await.filter(|count| *count == 2) }).await;
     lab.stop(0, TEST_TIMEOUT).await?;
 
     lab.postgres.execute("DROP SCHEMA squall CASCADE")?;
@@ -180,6 +184,8 @@ async fn lost_postgresql_is_replaced_without_setting_mongodb_back() -> Result<()
     lab.restart(0).await?;
 
     assert_fails_with(&api, &newer, "state is missing").await;
+    assert_fails_with(&api, &waits, "finally were skipped").await;
+    assert_eq!(count_delayed().await, Some(0));
     let open = api.get("/v1/inquiries").await?;
     assert_eq!(open.as_array().map(Vec::len), Some(1), "{open}");
     let id = open[0]["id"].as_str().unwrap();

@@ -72,6 +72,7 @@ impl WorkflowRunner {
     async fn begin(&self, run: &mut Attempt<'_>) -> Result<(), HandoffError> {
         let (Self::ActionChain(workflows) | Self::Mistral(workflows) | Self::Orquesta(workflows)) = self;
         if run.execution.attempt > 1 && workflows.has_lost_state(run.execution.id).await? {
+            Box::pin(workflows.cancel_tasks(run.execution.id)).await?;
             return Err(HandoffError::refused(LOST_STATE));
         }
         match (self, Rerun::from_execution(run.execution)) {

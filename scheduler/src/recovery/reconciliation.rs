@@ -22,6 +22,8 @@ const PAUSE_FACTOR: u32 = 20;
 const MAX_PAUSE: Duration = Duration::from_secs(600);
 /// The same factor for the time spent on workflows that are in `core.wait`. There may be very many.
 const WAITING_PAUSE_FACTOR: u32 = 200;
+/// Fewer waiting workflows than this are part of every round.
+const MIN_SKIPPED: usize = 100;
 const MAX_SKIPPED: u64 = 200_000;
 const PAGE_SIZE: u64 = 20_000;
 
@@ -35,6 +37,8 @@ pub(super) async fn run(services: &Services, stop: &CancellationToken) {
             Some(Ok(wait)) => wait,
             Some(Err(error)) => {
                 tracing::debug!(%error, "workflows can't be reconciled now");
+                // The database may come back without its latest commits.
+                next_full_round = Instant::now();
                 INTERVAL
             }
         };
@@ -50,21 +54,31 @@ async fn timed_round(services: &Services, next_full_round: &mut Instant) -> Resu
     let is_full = began >= *next_full_round;
     let skipped = if is_full { HashSet::new() } else { waiting_workflows(services).await? };
     let listing = if skipped.is_empty() { Duration::ZERO } else { began.elapsed() };
-    round(services, &skipped).await?;
-    if is_full {
-        *next_full_round = Instant::now() + began.elapsed() * WAITING_PAUSE_FACTOR;
+    if round(services, &skipped).await? && !skipped.is_empty() {
+        // The skipped ones may have suffered the same loss.
+        *next_full_round = Instant::now();
+        return Ok(Duration::ZERO);
     }
-    Ok((began.elapsed() * PAUSE_FACTOR + listing * WAITING_PAUSE_FACTOR).clamp(INTERVAL, MAX_PAUSE))
+    if is_full {
+        *next_full_round = Instant::now() + (began.elapsed() * WAITING_PAUSE_FACTOR).min(MAX_PAUSE);
+    }
+    let wait = began.elapsed() * PAUSE_FACTOR + listing * WAITING_PAUSE_FACTOR;
+    Ok(wait.min(next_full_round.saturating_duration_since(Instant::now())).max(INTERVAL))
 }
 
 async fn waiting_workflows(services: &Services) -> Result<HashSet<Id>> {
     let query = Query::eq("status", Status::Delayed).and(Condition::Eq("runner", waits::RUNNER.into()));
     let parents = services.store.distinct(Execution::COLLECTION, "parent", &query, MAX_SKIPPED).await?;
+    if parents.len() < MIN_SKIPPED {
+        return Ok(HashSet::new());
+    }
     Ok(parents.iter().filter_map(|parent| if let Key::Text(id) = parent { id.parse().ok() } else { None }).collect())
 }
 
-async fn round(services: &Services, skipped: &HashSet<Id>) -> Result<()> {
-    let Some(workflows) = services.workflows() else { return Ok(()) };
+/// Returns `true` if a workflow was out of step.
+async fn round(services: &Services, skipped: &HashSet<Id>) -> Result<bool> {
+    let Some(workflows) = services.workflows() else { return Ok(false) };
+    let mut has_repaired = false;
     let is_workflow = Condition::In("runner", WorkflowLanguage::all_runner_types().map(Into::into).collect());
     for status in [Status::Canceling, Status::Running, Status::Pausing, Status::Resuming, Status::Paused] {
         let mut after = None;
@@ -79,10 +93,10 @@ async fn round(services: &Services, skipped: &HashSet<Id>) -> Result<()> {
                     Err(DomainError::Store(error)) if error.is_retryable() => return Err(error.into()),
                     // It must not keep the round from all others.
                     Err(error) => tracing::error!(execution = %id, %error, "a workflow can't be reconciled"),
-                    Ok(_) => {}
+                    Ok(repaired) => has_repaired |= repaired == Some(true),
                 }
             }
         }
     }
-    Ok(())
+    Ok(has_repaired)
 }
