@@ -8,6 +8,7 @@ pub mod external;
 pub mod finish;
 pub mod output;
 pub mod post_run;
+pub mod remote_work;
 pub(crate) mod retry_policy;
 pub(crate) mod rule_keys;
 pub(crate) mod running_claims;

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use model::execution::remote_work::HOSTS_FIELD;
 use model::{Json, JsonMap, Timestamp};
 use serde_json::json;
 
@@ -57,6 +58,11 @@ impl OrquestaInstance {
     fn result(&self) -> Json {
         let output = self.conductor.state().output.clone().map(Json::from).unwrap_or_default();
         let mut result = Json::from(JsonMap::from([("output".to_owned(), output)]));
+        let hosts = &self.conductor.state().cleanup.may_still_run_on;
+        // The runner's schema allows no further member in the result of a success.
+        if !hosts.is_empty() && (self.conductor.has_failure() || self.is_canceled()) {
+            result.insert(HOSTS_FIELD, json!(hosts));
+        }
         if self.conductor.has_failure() {
             result.insert("errors", self.errors());
         } else if self.is_canceled() {
