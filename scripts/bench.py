@@ -70,7 +70,7 @@ def oversized(case: str, outcome: str = "rejected") -> Row:
 NOOP = latency("request to result, p50 / p99: `core.noop`", "latency", "POST to terminal state, noop")
 NOOPS = throughput("executions per second; the node's CPU time for each: `core.noop`", "noop")
 TEN_TASKS = latency("… a workflow of ten", "workflows", "workflow of 10 tasks in sequence, POST to terminal state")
-IDLE = Row("idle memory, without program pages", "idle", "idle memory without program pages*: # MB", "{} MB")
+IDLE = Row("idle memory, as `top` shows it (RES)", "idle", "idle resident memory*: # MB", "{} MB")
 FAILOVER = latency("leader killed until another has committed, p50 / p99", "cluster-failover", "leader killed*")
 RESULT = "measurement | result"
 
@@ -96,6 +96,7 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         Row("a task with 10,000 items", "workflows", "workflow of 10000 items: # s", "{} s"),
         Row("restart to ready, p50", "idle", "start to ready: p50 # ms", "{} ms"),
         IDLE,
+        Row("idle memory, without program pages", "idle", "idle memory without program pages*: # MB", "{} MB"),
     ]),
     "history": ("request | p50", [
         Row("last page of 200,000 executions", "history", "last page of 200,000 executions: p50 # ms", "{} ms"),
@@ -142,7 +143,7 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         median(NOOP, "Empty action, from request to result (median)"),
         replace(NOOPS, label="Empty actions per second on one node", cells="{}"),
         median(TEN_TASKS, "Workflow of ten tasks (median)"),
-        replace(IDLE, label="Memory of an idle node, without program pages"),
+        replace(IDLE, label="Memory of an idle node, as `top` shows it"),
         median(FAILOVER, "New Raft leader after the old one is killed (median)"),
     ]),
 }

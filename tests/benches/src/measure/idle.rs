@@ -21,6 +21,7 @@ pub async fn run(bench: &Bench) -> Result<()> {
     }
     println!("start to ready: {}", starts.summary());
     tokio::time::sleep(Duration::from_secs(10)).await;
+    println!("idle resident memory, 10 s after the start: {:.1} MB", server.resident_mb());
     println!("idle memory without program pages, 10 s after the start: {:.1} MB", server.anonymous_mb());
     println!("processes of the idle node: {}", descendants(server.pid()).len());
     Ok(())
