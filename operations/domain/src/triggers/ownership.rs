@@ -10,7 +10,7 @@ use crate::{Result, Services};
 /// Start of the refs of the trigger types that the node itself dispatches.
 const SYSTEM_PREFIX: &str = "core.st2.";
 const KEY_PREFIX: &str = "core.st2.key_value_pair.";
-const INQUIRY_TRIGGER: &str = "core.st2.generic.inquiry";
+pub(crate) const INQUIRY_TRIGGER: &str = "core.st2.generic.inquiry";
 const FILE_TRIGGER: &str = "core.st2.action.file_written";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,9 +65,19 @@ pub fn lacks_use(teams: &Teams, team: &Team, type_ref: &str, parameters: &Object
 }
 
 /// Returns the team of the innermost governing action that has one, or else the team whose rule or code has started the execution.
-pub fn team_of_execution<'a>(teams: &'a Teams, execution: &Execution) -> Option<&'a Team> {
+fn team_of_execution<'a>(teams: &'a Teams, execution: &Execution) -> Option<&'a Team> {
     let of_action = execution.governing_actions().rev().find_map(|action| teams.of_ref(action));
     of_action.or_else(|| teams.of_principal(execution.context.requester()?))
+}
+
+/// Returns the team that receives an event about an execution. A failure goes to the team of the run. Notifications and
+/// action triggers go to that of the outermost workflow, whose `notify` settings and rules ask for them.
+pub(crate) fn team_of_report<'a>(teams: &'a Teams, trigger: &str, execution: &Execution) -> Option<&'a Team> {
+    let outermost = || {
+        let of_action = execution.governing_action().and_then(|action| teams.of_ref(action));
+        of_action.or_else(|| teams.of_principal(execution.context.requester()?))
+    };
+    (trigger != FAILURE_TRIGGER).then(outermost).flatten().or_else(|| team_of_execution(teams, execution))
 }
 
 /// Returns the team that answers an inquiry. An action's approvals stay with its team, also inside the workflow of another.
@@ -86,9 +96,9 @@ pub(super) async fn team_of_subject(services: &Services, instance: &TriggerInsta
     }
     let field = |name: &str| instance.payload.get(name).unwrap_or_default().into_value();
     let team = match instance.trigger.as_str() {
-        ACTION_TRIGGER | FAILURE_TRIGGER | NOTIFY_TRIGGER => {
-            execution(services, &field("execution_id")).await?.and_then(|found| team_of_execution(&teams, &found))
-        }
+        ACTION_TRIGGER | FAILURE_TRIGGER | NOTIFY_TRIGGER => execution(services, &field("execution_id"))
+            .await?
+            .and_then(|found| team_of_report(&teams, &instance.trigger, &found)),
         INQUIRY_TRIGGER => {
             let Some(inquiry) = execution(services, &field("id")).await? else { return Ok(None) };
             let parent = match inquiry.parent {
