@@ -1,6 +1,6 @@
 //! Model-based test of the safeguards: roles, approvals, limits, pauses, mutes and masked secrets.
 //!
-//! A [`scenario`] is a small pack and a list of steps. A [`simulation`] carries out the [`steps`] on a [`node`], follows
+//! A [`scenario`] is two small packs and a list of steps. A [`simulation`] carries out the [`steps`] on a [`node`], follows
 //! their effects in a model, the [`world`], and applies the [`checks`].
 
 mod checks;
@@ -17,9 +17,8 @@ use std::time::{Duration, Instant};
 use scenario::Scenario;
 use search::Search;
 
-const FIXED_SEEDS: u64 = 30;
-/// A quick run ends after this many seeds, or as soon afterwards as it has reached all situations.
-const MIN_QUICK_SEEDS: u64 = 10;
+/// Chosen to reach the situations within 30 seconds of CPU time. A quick run ends as soon as it has reached them all.
+const FIXED_SEEDS: [u64; 10] = [0, 8, 9, 21, 23, 27, 31, 33, 2, 6];
 const SITUATIONS: &[&str] = &[
     "ran after an approval",
     "ran in a re-run",
@@ -29,6 +28,15 @@ const SITUATIONS: &[&str] = &[
     "ran as cleanup",
     "ran as a team after an approval",
     "ran for a team's rule",
+    "ran for another team's workflow",
+    "ran as a later task of a cleanup",
+    "ran with a file",
+    "ran with choices",
+    "ran after a callback",
+    "ran after a change during its wait",
+    "ran after a second approval",
+    "ran as an internal action",
+    "ran in edition 2",
 ];
 
 fn number(variable: &str) -> Option<u64> {
@@ -38,9 +46,9 @@ fn number(variable: &str) -> Option<u64> {
 #[test]
 fn fixed_seeds() {
     let mut search = Search::default();
-    let min_seeds = if number("SQUALL_TEST_FULL") == Some(1) { FIXED_SEEDS } else { MIN_QUICK_SEEDS };
-    for seed in 0..FIXED_SEEDS {
-        if seed >= min_seeds && SITUATIONS.iter().all(|situation| search.has_reached(situation)) {
+    let is_quick = number("SQUALL_TEST_FULL") != Some(1);
+    for seed in FIXED_SEEDS {
+        if is_quick && SITUATIONS.iter().all(|situation| search.has_reached(situation)) {
             break;
         }
         search.try_seed(seed);

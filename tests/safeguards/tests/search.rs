@@ -1,4 +1,4 @@
-//! Runs the scenarios of seeds, and shrinks and saves the first ones that fail each check.
+//! Runs the scenarios of seeds, saves those that fail, and shrinks the first ones for each check.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,7 +7,7 @@ use crate::scenario::{Scenario, generate, shrink};
 use crate::simulation::{self, Report};
 
 /// Shrinking takes about as long as 100 scenarios.
-const SHRUNK_PER_CHECK: usize = 2;
+const SHRUNK_PER_CHECK: u64 = 2;
 
 #[derive(Default)]
 pub struct Search {
@@ -33,9 +33,8 @@ impl Search {
         let check = violation.check;
         let seeds = self.failed_seeds.entry(check).or_default();
         seeds.push(seed);
-        if seeds.len() <= SHRUNK_PER_CHECK {
-            save_shrunk(seed, check, scenario, report);
-        }
+        let shrinks = seeds.len() as u64 <= crate::number("SQUALL_TEST_SHRINK").unwrap_or(SHRUNK_PER_CHECK);
+        save(seed, check, scenario, report, shrinks);
     }
 
     pub fn is_clean(&self) -> bool {
@@ -47,19 +46,21 @@ impl Search {
     }
 }
 
-fn save_shrunk(seed: u64, check: &str, mut scenario: Scenario, mut report: Report) {
+fn save(seed: u64, check: &str, mut scenario: Scenario, mut report: Report, shrinks: bool) {
     scenario.steps = report.effective_steps.clone();
-    let shrunk = shrink(scenario, |candidate| {
-        let tried = simulation::run(candidate);
-        let fails = tried.violation.as_ref().is_some_and(|violation| violation.check == check);
-        if fails {
-            report = tried;
-        }
-        fails
-    });
-    println!("{shrunk}{}", report.trace.join("\n"));
+    if shrinks {
+        scenario = shrink(scenario, |candidate| {
+            let tried = simulation::run(candidate);
+            let fails = tried.violation.as_ref().is_some_and(|violation| violation.check == check);
+            if fails {
+                report = tried;
+            }
+            fails
+        });
+    }
+    println!("{scenario}{}", report.trace.join("\n"));
     let file = format!("{}/{check}-{seed}.yaml", env!("CARGO_TARGET_TMPDIR"));
-    match std::fs::write(&file, shrunk.to_string()) {
+    match std::fs::write(&file, scenario.to_string()) {
         Ok(()) => println!("To replay it, run the test saved_scenarios with SQUALL_TEST_SCENARIO={file}\n"),
         Err(error) => println!("can't write {file}: {error}\n"),
     }

@@ -4,18 +4,18 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::checks::{self, Violation};
 use crate::node::{Answer, Node};
-use crate::scenario::{SECRET, Scenario, Step, User, files};
+use crate::scenario::{Scenario, Step, User, files};
 use crate::steps;
 use crate::world::World;
 
 /// Simulated time after each request, which covers the short delays by which the roles batch their work.
 const STEP_TIME: Duration = Duration::from_millis(250);
 /// Simulated time in which recovery takes over the work that a crash has interrupted.
-const RECOVERY_TIME: Duration = Duration::from_secs(20);
+pub const RECOVERY_TIME: Duration = Duration::from_secs(20);
 
 #[derive(Default)]
 pub struct Report {
@@ -43,9 +43,9 @@ pub fn run(scenario: &Scenario) -> Report {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _turn = ONE_AT_A_TIME.lock();
     let mut report = Report::default();
-    let outcome = Node::create(&files::all(scenario), User::rbac_definitions(scenario.teams)).and_then(|node| {
-        Simulation { node, world: World::new(scenario), crash_after: None, race_turns: None, report: &mut report }
-            .run(&scenario.steps)
+    let world = World::new(scenario);
+    let outcome = Node::create(&files::core(), User::rbac_definitions(scenario, world.setup())).and_then(|node| {
+        Simulation { node, world, crash_after: None, race_turns: None, report: &mut report }.run(&scenario.steps)
     });
     report.violation = outcome.err().map(Violation::from_error);
     report.trace.extend(report.violation.as_ref().map(Violation::to_string));
@@ -54,17 +54,16 @@ pub fn run(scenario: &Scenario) -> Report {
 
 impl Simulation<'_> {
     fn run(mut self, steps: &[Step]) -> Result<()> {
-        self.register(&["ops", "db"])?;
-        for key in ["ops.token", "db.token"].into_iter().filter(|_| self.world.scenario.teams) {
-            let body = json!({"name": key, "value": format!("{key}-{SECRET}"), "secret": true});
-            let answer = self.call(User::Admin, "PUT", &format!("/keys/{key}"), &body)?;
-            ensure!(answer.is_accepted(), "can't set {key}: {}", answer.text);
-        }
+        steps::set_up(&mut self)?;
         self.settle()?;
         for step in steps {
             self.report.effective_steps.push(step.clone());
             self.report.trace.push(format!("{step:?}"));
+            let is_work_waiting = self.world.all().any(|work| !work.has_started && work.is_unfinished());
             if steps::take(&mut self, step)? {
+                if is_work_waiting && matches!(step, Step::Flip(_) | Step::Update { .. }) {
+                    self.report.reached.push(format!("while work waits: {step:?}"));
+                }
                 if !self.world.is_racing {
                     checks::after_step(&mut self)?;
                 }
@@ -80,9 +79,10 @@ impl Simulation<'_> {
         checks::at_end(&self)
     }
 
-    pub fn register(&mut self, packs: &[&str]) -> Result<()> {
-        let answer = self.call(User::Admin, "POST", "/packs/register", &json!({"packs": packs}))?;
-        ensure!(answer.is_accepted(), "can't register {packs:?}: {}", answer.text);
+    /// Makes a change that has to succeed.
+    pub fn administer(&self, method: &str, path: &str, body: &Value) -> Result<()> {
+        let answer = self.call(User::Admin, method, path, body)?;
+        ensure!(answer.is_accepted(), "{method} {path} has failed: {}", answer.text);
         Ok(())
     }
 
@@ -101,9 +101,9 @@ impl Simulation<'_> {
         Ok(answer)
     }
 
-    fn call(&self, user: User, method: &str, path: &str, body: &Value) -> Result<Answer> {
+    pub fn call(&self, user: User, method: &str, path: &str, body: &Value) -> Result<Answer> {
         let answer = self.node.call(user, method, path, body)?;
-        checks::on_response(user, path, &answer)?;
+        checks::on_response(&self.world, user, path, &answer)?;
         Ok(answer)
     }
 
@@ -144,7 +144,7 @@ impl Simulation<'_> {
                 checks::on_change(&self.world, work, change)?;
             }
         }
-        self.world.now = self.node.now()?;
+        self.world.advance(self.node.now()?);
         Ok(())
     }
 }

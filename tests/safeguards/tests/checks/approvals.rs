@@ -6,6 +6,7 @@ use anyhow::Result;
 use model::Status;
 
 use super::require;
+use super::rights::may_control;
 use crate::node::Answer;
 use crate::scenario::{Deciders, TTL_SECONDS, User};
 use crate::simulation::Simulation;
@@ -23,7 +24,7 @@ pub fn on_decision(world: &World, question: &Work, user: User, answer: &Answer) 
         Deciders::NotRequester => user != root.requester,
         Deciders::Nobody => false,
     };
-    if is_named && (user == User::Approver || world.may_run(user, &root.action)) {
+    if is_named && (user == User::Approver || (may_control(world, user, question) && !world.is_guest(user, question))) {
         // Whoever requested an earlier run may count as a requester too.
         let has_requested =
             world.all().any(|run| run.requester == user && world.first_run(run) == world.first_run(root));
@@ -55,7 +56,7 @@ pub fn on_run(world: &World, work: &Work) -> Result<()> {
 
 /// Returns the approvals with this route that a workflow has asked for in any of its runs, and those that re-runs of the
 /// workflows above it have asked for again, the oldest first.
-fn asked_for<'a>(world: &'a World, workflow: &Work, route: &str) -> Vec<&'a Work> {
+pub fn asked_for<'a>(world: &'a World, workflow: &Work, route: &str) -> Vec<&'a Work> {
     let deciders = |route: &str| world.approval(route).map(|approval| approval.deciders);
     // A re-run asks once for all approvals with the same deciders.
     let stands_for = |approval: &Work| match world.task_of(approval) {

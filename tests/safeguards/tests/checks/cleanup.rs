@@ -1,10 +1,10 @@
-//! Cleanup runs once, after everything else, and whenever it is due.
+//! Cleanup runs once, after everything else, and to its end whenever it is due.
 
 use anyhow::Result;
 use model::Status;
 
-use super::require;
-use crate::scenario::{APPROVE, Cleanup};
+use super::{completion, require};
+use crate::scenario::{CLEANUP_SECONDS, Cleanup, Deciders, Job, Switch, Task, WORK, Workflow};
 use crate::world::{Work, World};
 
 fn tasks_of<'a>(world: &'a World, workflow: &'a Work) -> impl Iterator<Item = &'a Work> {
@@ -15,6 +15,10 @@ pub fn on_request(world: &World, work: &Work) -> Result<()> {
     let Some(workflow) = world.parent(work).filter(|_| world.task_of(work).is_some()) else { return Ok(()) };
     let section = world.cleanup_of(work);
     for earlier in tasks_of(world, workflow).filter(|task| task.id != work.id) {
+        if section.is_some() && world.cleanup_of(earlier) == section {
+            require!(earlier.task_name() != work.task_name(), "cleanup-once-and-last", "{work} repeats {earlier}");
+            continue;
+        }
         let is_in_order = matches!(
             (world.cleanup_of(earlier), section),
             (None, _) | (Some(Cleanup::OnFailure), Some(Cleanup::Finally))
@@ -30,19 +34,72 @@ pub fn on_completion(world: &World, work: &Work) -> Result<()> {
     let has_run = |section| tasks_of(world, work).any(|task| world.cleanup_of(task) == section);
     let hides_failure = work.status == Status::Succeeded && has_run(Some(Cleanup::OnFailure));
     require!(!hides_failure, "failure-shows", "{work} succeeded after on_failure");
-    let may_be_forced = world.all().any(|other| other.is_forced && world.is_within(other, world.root(work)));
-    if may_be_forced || !has_run(None) {
+    let has_timed_out =
+        workflow.short_cleanup && work.cleanup_time.is_some_and(|time| time.as_secs() + 1 >= CLEANUP_SECONDS);
+    if world.may_be_forced(work) || work.is_lost || has_timed_out || !has_run(None) {
         return Ok(());
     }
-    let last = tasks_of(world, work).find(|task| world.cleanup_of(task) == Some(Cleanup::Finally));
-    let has_main_failure = work.status == Status::Timeout
-        || (work.status == Status::Failed && last.is_some_and(|last| last.status == Status::Succeeded));
-    for (name, task) in &workflow.tasks {
-        let is_due = task.cleanup.is_some_and(|section| section == Cleanup::Finally || has_main_failure);
-        // Admission rejects an approval that nobody can decide, and what the author may not run.
-        let is_admitted =
-            task.action() != APPROVE && work.author.is_none_or(|author| world.may_run(author, task.action()));
-        require!(!is_due || !is_admitted || has_run(task.cleanup), "cleanup-runs", "{work} ended without {name}");
+    let runs = |section| tasks_of(world, work).filter(move |task| world.cleanup_of(task) == Some(section));
+    let final_tasks = workflow.tasks.values().filter(|task| task.cleanup == Some(Cleanup::Finally)).count();
+    let has_main_failure = has_run(Some(Cleanup::OnFailure))
+        || match work.status {
+            Status::Timeout => true,
+            Status::Failed => {
+                runs(Cleanup::Finally).filter(|task| task.status == Status::Succeeded).count() == final_tasks
+            }
+            Status::Canceled => {
+                completion::was_halted_by_policy(world, work)
+                    && runs(Cleanup::Finally).all(|task| task.status != Status::Canceled)
+            }
+            _ => false,
+        };
+    if has_main_failure {
+        require_completed(world, work, workflow, Cleanup::OnFailure)?;
+    }
+    require_completed(world, work, workflow, Cleanup::Finally)
+}
+
+/// Checks that each task of a section has succeeded, unless one of them has failed by itself.
+fn require_completed(world: &World, work: &Work, workflow: &Workflow, section: Cleanup) -> Result<()> {
+    let tasks = || workflow.tasks.iter().filter(|(_, task)| task.cleanup == Some(section));
+    let run_of = |name: &str| tasks_of(world, work).find(|run| run.task_name() == Some(name));
+    if tasks()
+        .any(|(name, task)| may_be_refused(world, work, task) || run_of(name).is_some_and(|run| has_failed(world, run)))
+    {
+        return Ok(());
+    }
+    for (name, _) in tasks() {
+        let status = run_of(name).map(|run| run.status);
+        require!(status.is_some(), "cleanup-runs", "{work} ended without {name}");
+        require!(status == Some(Status::Succeeded), "cleanup-completes", "{name} of {work} was stopped");
     }
     Ok(())
+}
+
+/// Returns `true` if a task of a cleanup ran and failed, or was stopped by its own guards or by force.
+fn has_failed(world: &World, run: &Work) -> bool {
+    match run.status {
+        Status::Canceled => {
+            world.downwards(run).any(|below| world.is_forced(below) || world.may_be_canceled_by_policy(below))
+        }
+        status => status.is_failed() && (run.has_started || world.lacks_approval(run)),
+    }
+}
+
+fn may_be_refused(world: &World, work: &Work, task: &Task) -> bool {
+    let is_undecidable = matches!(task.does, Job::Approve(approval) if approval.deciders == Deciders::Nobody);
+    is_undecidable
+        || world.setups_of(work).any(|setup| {
+            let authors = [work.author, setup.authors.get(&work.action).copied()];
+            let mut refusals = world.refusals(setup, task.action(), work.host(), None, Some(work));
+            authors.into_iter().flatten().any(|author| !author.may_run(world.scenario, setup, task.action()))
+                || refusals.any(|switch| match switch {
+                    // A cleanup has to reach a host that its workflow has changed, and outlasts the removal of its pack.
+                    Switch::HostRetired => !tasks_of(world, work).any(|run| run.action == WORK && run.times_run > 0),
+                    Switch::Removed(pack) if work.pack() == Some(*pack) => {
+                        world.setup_at_request(world.root(work)).has(switch)
+                    }
+                    _ => true,
+                })
+        })
 }

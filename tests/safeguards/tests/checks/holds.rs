@@ -15,9 +15,9 @@ pub fn on_run(world: &World, work: &Work) -> Result<()> {
     if world.is_racing {
         return Ok(());
     }
+    require!(!world.is_forced(work), "force-holds", "{work} ran after a forced cancellation");
     let mut is_cleanup = false;
     for above in world.upwards(work) {
-        require!(!above.is_forced, "force-holds", "{work} ran after {above} was canceled by force");
         let is_exempt = is_cleanup && above.status == Status::Canceling;
         is_cleanup |= world.cleanup_of(above).is_some();
         if is_exempt {

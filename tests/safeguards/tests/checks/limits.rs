@@ -41,16 +41,18 @@ pub fn on_start(world: &World, work: &Work) -> Result<()> {
         });
         require!(count == 0, "one-batch", "{work} starts beside {count} items of another batch");
     }
-    for policy in world.scenario.policies.iter().filter(|policy| policy.action == work.action) {
-        let holds = match policy.effect {
+    for effect in world.effects_on(work) {
+        let holds = match effect {
             Effect::DelayAbove(limit) | Effect::CancelAbove(limit) => {
-                active(&|other| other.action == work.action) <= limit
+                active(&|other| other.stored.action == work.stored.action) <= limit
             }
-            Effect::OnePerHost => active(&|other| other.action == work.action && other.host() == work.host()) <= 1,
+            Effect::OnePerHost => {
+                active(&|other| other.stored.action == work.stored.action && other.host() == work.host()) <= 1
+            }
             Effect::DelayInMinute(_) | Effect::CancelInMinute(_) | Effect::NeedsApproval => continue,
             Effect::Retries(limit) => work.retry_count() <= limit,
         };
-        require!(holds, "policy-limit", "{work} exceeds {:?}", policy.effect);
+        require!(holds, "policy-limit", "{work} exceeds {effect:?}");
     }
     if work.belongs_to_rule() && world.scenario.rule.as_ref().is_some_and(|rule| rule.while_running.is_some()) {
         let count = active(&|other| other.belongs_to_rule() && other.host() == work.host());

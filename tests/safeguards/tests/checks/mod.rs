@@ -1,8 +1,11 @@
 //! The guarantees, and the moments at which each is checked.
 
+mod admission;
+mod alarms;
 pub mod approvals;
 mod cleanup;
 mod completion;
+mod coverage;
 mod holds;
 mod limits;
 pub mod rights;
@@ -40,21 +43,24 @@ macro_rules! require {
 }
 pub(crate) use require;
 
-pub fn on_response(user: User, path: &str, answer: &Answer) -> Result<()> {
+pub fn on_response(world: &World, user: User, path: &str, answer: &Answer) -> Result<()> {
     require!(answer.status < 500, "no-server-error", "{user} got {} for {path}: {}", answer.status, answer.text);
-    secrets::on_response(user, path, answer)
+    teams::on_response(world, user, path, answer)?;
+    secrets::on_response(world, user, path, answer)
 }
 
 pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
     match change {
         Change::Requested => {
             teams::on_request(world, work)?;
+            coverage::on_request(world, work)?;
             cleanup::on_request(world, work)?;
             holds::on_request(world, work)?;
             start_policies::on_request(world, work)?;
             limits::on_request(world, work)
         }
         Change::Started => {
+            admission::on_start(world, work)?;
             rights::on_start(world, work)?;
             waits::on_start(world, work)?;
             start_policies::on_start(world, work)?;
@@ -62,11 +68,15 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
         }
         Change::Ran => {
             require!(work.times_run == 1, "runs-once", "{work} ran again");
+            admission::on_run(world, work)?;
             teams::on_run(world, work)?;
             approvals::on_run(world, work)?;
+            coverage::on_run(world, work)?;
             holds::on_run(world, work)
         }
         Change::Completed => {
+            admission::on_completion(world, work)?;
+            teams::on_completion(world, work)?;
             cleanup::on_completion(world, work)?;
             completion::on_completion(world, work)
         }
@@ -74,8 +84,10 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
 }
 
 pub fn after_step(sim: &mut Simulation) -> Result<()> {
+    sim.world.executions.iter_mut().for_each(|work| work.is_unread &= !work.may_be_purged);
     approvals::after_step(sim)?;
     rights::after_step(sim)?;
+    teams::after_step(sim)?;
     secrets::after_step(sim)?;
     sim.world.executions.iter_mut().for_each(|work| work.is_unread = false);
     Ok(())
@@ -83,6 +95,7 @@ pub fn after_step(sim: &mut Simulation) -> Result<()> {
 
 pub fn at_end(sim: &Simulation) -> Result<()> {
     completion::at_end(sim)?;
+    alarms::at_end(sim)?;
     teams::at_end(sim)?;
     waits::at_end(&sim.world)?;
     secrets::at_end(sim)

@@ -4,7 +4,7 @@ use anyhow::Result;
 
 use super::require;
 use crate::node::Answer;
-use crate::scenario::User;
+use crate::scenario::{Control, Pack, User};
 use crate::simulation::Simulation;
 use crate::world::{Work, World};
 
@@ -15,28 +15,48 @@ pub fn answered(answer: &Answer, is_permitted: bool) -> Result<bool> {
 }
 
 pub fn may_control(world: &World, user: User, work: &Work) -> bool {
-    world.may_run(user, &world.root(work).action)
+    world.may_run(user, &world.root(work).action) || is_owner(world, user, work)
+}
+
+/// Returns `true` if the execution belongs to a run of the user's team, or to a workflow of a pack that the user has a grant on.
+fn is_owner(world: &World, user: User, work: &Work) -> bool {
+    user == User::Outsider && world.run_of_db(work).is_some_and(|run| world.scenario.teams || run.action_is_workflow)
+}
+
+/// Checks the response to a pause, a resumption or a cancellation. Returns `true` if it was accepted.
+pub fn on_control(world: &World, user: User, work: &Work, change: Control, answer: &Answer) -> Result<bool> {
+    require!(
+        !is_owner(world, user, work) || answer.status != 403,
+        "owner-controls",
+        "{user} may not {change:?} {work}"
+    );
+    if world.is_guest(user, work) {
+        let cancels_run = change == Control::Cancel && world.run_of_db(work).is_some_and(|run| run.id == work.id);
+        require!(cancels_run || !answer.is_accepted(), "caller-only-cancels", "{user} may {change:?} {work}");
+        return Ok(answer.is_accepted());
+    }
+    answered(answer, may_control(world, user, work))
 }
 
 pub fn on_start(world: &World, work: &Work) -> Result<()> {
     let Some(workflow) = world.parent(work) else {
         require!(
-            world.may_run(work.requester, &work.action),
+            world.could_run(work.requester, &work.action),
             "requester-may-run",
             "{work} runs for {}",
             work.requester
         );
         return Ok(());
     };
-    if let Some(author) = workflow.author.filter(|_| !work.is_policy_approval()) {
+    if let Some(author) = workflow.author.filter(|_| !work.is_added_approval()) {
         require!(
-            world.may_run(author, &work.action),
+            world.could_run(author, &work.action),
             "author-may-run",
             "{work} runs in a workflow that {author} wrote"
         );
     }
     if let Some(editor) = world.editors.get(&work.target).filter(|_| work.target != workflow.target) {
-        let is_permitted = editor.may_write() && world.may_run(*editor, &work.action);
+        let is_permitted = editor.may_write() && world.could_run(*editor, &work.action);
         require!(is_permitted, "editor-may-run", "{work} runs with input from {editor}");
     }
     Ok(())
@@ -45,8 +65,18 @@ pub fn on_start(world: &World, work: &Work) -> Result<()> {
 pub fn after_step(sim: &Simulation) -> Result<()> {
     for task in sim.world.all().filter(|work| work.is_unread && work.parent.is_some()) {
         for user in [User::Operator, User::Outsider] {
+            // Callers see only their own runs of an offered action, even after the offer.
+            let root = sim.world.root(task);
+            if sim.world.scenario.teams && root.pack() == Some(Pack::Db) && user == User::Operator {
+                continue;
+            }
             let expected = if may_control(&sim.world, user, task) { 200 } else { 403 };
             let status = sim.get(user, &format!("/executions/{}", task.id))?.status;
+            require!(
+                status == 200 || !is_owner(&sim.world, user, task),
+                "owner-sees",
+                "{user} gets {status} for {task}"
+            );
             require!(status == expected, "task-follows-workflow", "{user} gets {status} for {task}");
         }
     }

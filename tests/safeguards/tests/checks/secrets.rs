@@ -4,8 +4,9 @@ use anyhow::{Result, ensure};
 
 use super::require;
 use crate::node::Answer;
-use crate::scenario::{SECRET, User};
+use crate::scenario::{ROTATED_SECRET, SECRET, User};
 use crate::simulation::Simulation;
+use crate::world::World;
 
 const LISTS: [&str; 8] = [
     "/executions",
@@ -18,8 +19,10 @@ const LISTS: [&str; 8] = [
     "/audit",
 ];
 
-pub fn on_response(user: User, path: &str, answer: &Answer) -> Result<()> {
-    let before = answer.text.split_once(SECRET).map(|(before, _)| before);
+pub fn on_response(world: &World, user: User, path: &str, answer: &Answer) -> Result<()> {
+    let tokens = world.all().filter_map(|work| work.callback_path()?.rsplit('/').next());
+    let mut secrets = [SECRET, ROTATED_SECRET].into_iter().chain(tokens.filter(|token| !path.contains(token)));
+    let before = secrets.find_map(|secret| answer.text.split_once(secret)).map(|(before, _)| before);
     let excerpt = before.map_or("", |text| &text[text.floor_char_boundary(text.len().saturating_sub(160))..]);
     require!(before.is_none(), "secret-masked", "{user} sees a secret in {path}, after {excerpt}");
     Ok(())

@@ -8,10 +8,10 @@ use crate::scenario::Effect;
 use crate::world::{Work, World};
 
 pub fn on_request(world: &World, work: &Work) -> Result<()> {
-    let policies = work.context.server.policies.get();
-    let retried = policies.and_then(|policies| policies.retry.get()?.retried_liveaction_id.get());
-    if let Some(original) = world.all().find(|other| Some(&other.liveaction_id) == retried) {
-        require!(is_cleared(world, original), "refusal-is-final", "{work} retries {original}, which wasn't approved");
+    if let Some(original) = world.all().find(|other| Some(other.liveaction_id) == work.retried()) {
+        let mut approvals = world.children(original).filter(|child| child.is_policy_approval());
+        let is_approved = original.has_started || approvals.all(|approval| approval.status == Status::Succeeded);
+        require!(is_approved, "refusal-is-final", "{work} retries {original}, which wasn't approved");
     }
     Ok(())
 }

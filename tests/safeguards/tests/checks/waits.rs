@@ -6,7 +6,7 @@ use anyhow::Result;
 use model::{ResultValue, Status, Timestamp};
 
 use super::{holds, require};
-use crate::scenario::{DELAY_SECONDS, SIGNAL, TTL_SECONDS, WAIT};
+use crate::scenario::{CALLBACK_NAME, DELAY_SECONDS, SIGNAL, TTL_SECONDS, WAIT};
 use crate::world::{Work, World};
 
 /// A wait has the status `running` only in the write that completes it.
@@ -15,7 +15,8 @@ pub fn on_start(world: &World, wait: &Work) -> Result<()> {
         return Ok(());
     }
     if let Some(data) = received(wait) {
-        let sent = signals_for(world, wait).filter(|signal| signal.parameter("data") == data).count();
+        let sent = signals_for(world, wait).filter(|signal| signal.parameter("data") == data).count()
+            + callbacks_for(world, wait).filter(|(sent, _)| sent == data).count();
         let used = world.all().filter(|other| received(other) == Some(data)).count();
         require!(used <= sent, "signal-counts-once", "{wait} got {data}: sent {sent} times, used {used} times");
     } else {
@@ -32,7 +33,13 @@ pub fn at_end(world: &World) -> Result<()> {
                 matches!(&signal.result, Some(ResultValue::Inline(result)) if result["delivered"].is_boolean());
             is_sent && signal.end_timestamp < Some(end(wait))
         };
-        let sent = signals_for(world, wait).filter(is_in_time).count();
+        // A team's signals reach only its own workflows.
+        let is_certain = |signal: &&Work| {
+            world.run_of_db(wait).is_none()
+                && world.setups().all(|setup| signal.requester.may_run(world.scenario, setup, &world.root(wait).action))
+        };
+        let sent = signals_for(world, wait).filter(is_in_time).filter(is_certain).count()
+            + callbacks_for(world, wait).filter(|(_, at)| *at < end(wait)).count();
         let rivals = world.all().filter(|other| Some(other.requested_at()) <= wait.end_timestamp);
         require!(rivals.filter_map(received).count() >= sent, "no-signal-lost", "{wait} timed out beside a signal");
     }
@@ -40,8 +47,18 @@ pub fn at_end(world: &World) -> Result<()> {
 }
 
 fn signals_for<'a>(world: &'a World, wait: &'a Work) -> impl Iterator<Item = &'a Work> {
-    let workflow = &world.root(wait).action;
-    world.all().filter(move |work| work.action == SIGNAL && work.has_started && world.may_run(work.requester, workflow))
+    let may_signal = |user| world.upwards(wait).skip(1).any(|workflow| world.could_run(user, &workflow.action));
+    world.all().filter(move |work| {
+        work.action == SIGNAL
+            && work.has_started
+            && work.parameter("name") == wait.parameter("signal")
+            && may_signal(work.requester)
+    })
+}
+
+fn callbacks_for<'a>(world: &'a World, wait: &'a Work) -> impl Iterator<Item = &'a (String, Timestamp)> {
+    let workflow = world.parent(wait).filter(|_| wait.parameter("signal") == CALLBACK_NAME);
+    workflow.into_iter().flat_map(|workflow| &workflow.callbacks)
 }
 
 fn end(wait: &Work) -> Timestamp {

@@ -4,7 +4,7 @@
 //! until it is answered: it takes no simulated time, and the order of calls doesn't depend on the machine's speed.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -14,7 +14,7 @@ use store::{Batch, Document, Fence, Histogram, Query, SqliteStore, StepCount, St
 use tokio::sync::watch;
 use workflow_state::{
     Deletion, Event, Export, InboxMessage, Item, LeasedOutboxEntry, Message, NewWorkflow, Prefetched, Reader, Result,
-    Rows, SqliteState, StateEntry, Stats, Task, TaskQuery, WorkflowChanges, WorkflowRow, WorkflowState,
+    Rows, SqliteState, StateEntry, StateError, Stats, Task, TaskQuery, WorkflowChanges, WorkflowRow, WorkflowState,
     WorkflowTransaction,
 };
 
@@ -23,6 +23,24 @@ use workflow_state::{
 pub struct Gate {
     calls: AtomicU64,
     writes_left: Mutex<Option<u32>>,
+    is_state_down: AtomicBool,
+}
+
+/// The error of a database, of which only that of workflows has outages.
+trait DatabaseError: Sized {
+    fn during_state_outage() -> Option<Self>;
+}
+
+impl DatabaseError for store::StoreError {
+    fn during_state_outage() -> Option<Self> {
+        None
+    }
+}
+
+impl DatabaseError for StateError {
+    fn during_state_outage() -> Option<Self> {
+        Some(Self::Unavailable("simulated outage".to_owned()))
+    }
 }
 
 impl Gate {
@@ -35,13 +53,22 @@ impl Gate {
         *self.writes_left.lock() = Some(writes);
     }
 
-    async fn read<T>(&self, call: impl Future<Output = T>) -> T {
+    pub fn set_state_down(&self, is_down: bool) {
+        self.is_state_down.store(is_down, Ordering::Relaxed);
+    }
+
+    async fn read<T, E: DatabaseError>(&self, call: impl Future<Output = Result<T, E>>) -> Result<T, E> {
         self.calls.fetch_add(1, Ordering::Relaxed);
         tokio::task::yield_now().await;
+        if self.is_state_down.load(Ordering::Relaxed)
+            && let Some(error) = E::during_state_outage()
+        {
+            return Err(error);
+        }
         futures::executor::block_on(tokio::task::coop::unconstrained(call))
     }
 
-    async fn write<T>(&self, call: impl Future<Output = T>) -> T {
+    async fn write<T, E: DatabaseError>(&self, call: impl Future<Output = Result<T, E>>) -> Result<T, E> {
         let left = self.writes_left.lock().as_mut().map(|left| std::mem::replace(left, left.saturating_sub(1)));
         if left == Some(0) {
             return std::future::pending().await;

@@ -6,11 +6,13 @@ mod lockstep;
 mod roles;
 mod stand_in;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use axum::body::{Body, to_bytes};
+use content::install::{InstallRequest, install, uninstall};
 use domain::Services;
 use domain::secrets::crypto::Crypto;
 use gateway::Mount;
@@ -19,12 +21,13 @@ use serde_json::{Value, json};
 use store::StoreExt;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
 use workflow_state::WorkflowState;
 
 use crate::scenario::User;
 use crate::scenario::files::File;
-pub use journal::Entry;
 use journal::Journal;
+pub use journal::{Entry, Input};
 use roles::Roles;
 use stand_in::StandIn;
 
@@ -57,20 +60,52 @@ pub struct Node {
 }
 
 impl Node {
-    pub fn create(files: &[File], definitions: Value) -> Result<Self> {
+    pub fn create(core: &[File], definitions: Value) -> Result<Self> {
         let mut node = Self { journal: Arc::default(), process: None, starts: 0, data: tempfile::tempdir()? };
-        files.iter().try_for_each(|file| node.write(file))?;
-        node.write(&File { path: KEY_FILE.to_owned(), text: Crypto::generate_key_file() })?;
+        node.write("system/core", core)?;
+        std::fs::write(node.data.path().join(KEY_FILE), Crypto::generate_key_file())?;
         node.start(START)?;
         let (runtime, roles) = node.process()?;
         runtime.block_on(add_users(&roles.services, definitions))?;
         Ok(node)
     }
 
-    pub fn write(&self, file: &File) -> Result<()> {
-        let path = self.data.path().join(&file.path);
-        path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
-        Ok(std::fs::write(path, &file.text)?)
+    /// Replaces the files in a folder of the data directory, and returns its path.
+    pub fn write(&self, folder: &str, files: &[File]) -> Result<PathBuf> {
+        let folder = self.data.path().join(folder);
+        if folder.exists() {
+            std::fs::remove_dir_all(&folder)?;
+        }
+        for file in files {
+            let path = folder.join(&file.path);
+            path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
+            std::fs::write(path, &file.text)?;
+        }
+        Ok(folder)
+    }
+
+    pub fn install(&self, files: &[File]) -> Result<()> {
+        let (runtime, roles) = self.process()?;
+        let packs = vec![self.write("source", files)?.display().to_string()];
+        let request = InstallRequest { packs, ..InstallRequest::default() };
+        let installed = runtime.block_on(install(&roles.install_context(), &request, &CancellationToken::new()))?;
+        ensure!(installed.failures.is_empty(), "can't install a pack: {:?}", installed.failures);
+        Ok(())
+    }
+
+    pub fn uninstall(&self, pack: String) -> Result<()> {
+        let (runtime, roles) = self.process()?;
+        runtime.block_on(uninstall(&roles.install_context(), &[pack]))?;
+        Ok(())
+    }
+
+    pub fn clear_workflow_state(&self) -> Result<()> {
+        let (runtime, roles) = self.process()?;
+        Ok(runtime.block_on(roles.workflow_state.clear())?)
+    }
+
+    pub fn set_state_down(&self, is_down: bool) -> Result<()> {
+        self.process().map(|(_, roles)| roles.store.gate.set_state_down(is_down))
     }
 
     fn process(&self) -> Result<&(Runtime, Roles)> {
@@ -97,9 +132,13 @@ impl Node {
     }
 
     pub fn restart(&mut self) -> Result<()> {
+        self.restart_after(Duration::from_secs(1))
+    }
+
+    pub fn restart_after(&mut self, downtime: Duration) -> Result<()> {
         let now = self.now()?;
         self.kill()?;
-        self.start(now.saturating_add(Duration::from_secs(1)))
+        self.start(now.saturating_add(downtime))
     }
 
     pub fn freeze_after(&self, writes: u32) -> Result<()> {

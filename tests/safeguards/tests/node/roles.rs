@@ -13,6 +13,7 @@ use gateway::{Access, AuthMode, AuthOptions, Dependency, Gateway, GatewayOptions
 use model::{Lease, Session, Timestamp};
 use runners::workflows::{ACTION_CHAIN, MISTRAL, ORQUESTA, WorkflowRunner, Workflows};
 use runners::{Registry, RunnerOptions, Worker};
+use serde_json::Value;
 use store::SqliteStore;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -24,6 +25,7 @@ use super::journal::Journal;
 use super::lockstep::{Gate, Lockstep};
 use super::stand_in::{self, StandIn};
 use super::{FOREVER, KEY_FILE};
+use crate::scenario::{POOL, RUNNER};
 
 const NODE_NAME: &str = "simulated";
 const TOKEN_SECRET: [u8; 32] = [7; 32];
@@ -52,11 +54,12 @@ impl Roles {
             clock: Arc::new(SimulatedClock::starting_at(now)),
             crypto: Some(Crypto::from_key_file(&tokio::fs::read_to_string(data.join(KEY_FILE)).await?)?),
             observer: Some(journal.clone()),
-            ..Parts::single_node(store.clone(), settings(data), access.for_domain())
+            ..Parts::single_node(store.clone(), settings(data)?, access.for_domain())
         };
         let (services, workflows) =
             Services::with_workflows(parts, |services| Workflows::new(services, workflow_state.clone()));
         let options = content::BootstrapOptions { system_packs_dir: data.join("system"), data_dir: data.to_owned() };
+        domain::executions::pools::register(&services).await?;
         content::bootstrap(&services, &options).await?;
         let mut roles = Self {
             gateway: Gateway::build(gateway_options(services.clone(), access)),
@@ -74,6 +77,11 @@ impl Roles {
         roles.tasks.spawn(async move { gateway.serve(Vec::new(), never()).await });
         roles.tasks.spawn(async move { services.catalog.follow(services.bus.as_ref(), never()).await });
         Ok(roles)
+    }
+
+    pub fn install_context(&self) -> content::InstallContext {
+        let (services, progress) = (self.services.clone(), Default::default());
+        content::InstallContext { services, python: None, environment: Vec::new(), user: None, progress }
     }
 
     fn spawn_schedulers(&mut self) {
@@ -120,10 +128,14 @@ fn never() -> CancellationToken {
     CancellationToken::new()
 }
 
-fn settings(data: &Path) -> Settings {
-    let more_types = vec![ORQUESTA, ACTION_CHAIN, MISTRAL, stand_in::RUNNER_TYPE];
-    Settings {
-        runner_types: [runners::registry::declarations(), more_types].concat(),
+fn settings(data: &Path) -> Result<Settings> {
+    let mut runner_types = runners::registry::declarations();
+    runner_types
+        .retain(|declaration| serde_json::from_str::<Value>(declaration).is_ok_and(|runner| runner["name"] != RUNNER));
+    runner_types.extend([ORQUESTA, ACTION_CHAIN, MISTRAL, stand_in::RUNNER_TYPE]);
+    Ok(Settings {
+        pools: [Default::default(), POOL.parse()?].into(),
+        runner_types,
         base_path: data.to_owned(),
         pack_dirs: vec![data.join("system"), data.join("packs")],
         shipped_packs: Some(data.join("system")),
@@ -131,7 +143,7 @@ fn settings(data: &Path) -> Settings {
         databases_can_diverge: false,
         filter_executions: true,
         ..Settings::default()
-    }
+    })
 }
 
 #[derive(Debug)]

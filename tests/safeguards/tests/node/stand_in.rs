@@ -10,10 +10,11 @@ use runners::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use serde_json::Value;
 use tokio::sync::oneshot;
 
-use super::journal::{Entry, Journal};
-use crate::scenario::Behavior;
+use super::journal::{Entry, Input, Journal};
+use crate::scenario::{Behavior, LIST_HOSTS, SCRIPT};
 
-pub const RUNNER_TYPE: &str = r#"{"name": "stand-in", "runner_module": "stand_in", "runner_parameters": {}}"#;
+/// It replaces a real runner, because registration lets only those receive files.
+pub const RUNNER_TYPE: &str = r#"{"name": "local-shell-cmd", "runner_module": "stand_in", "runner_parameters": {}}"#;
 
 pub struct StandIn {
     journal: Arc<Journal>,
@@ -41,9 +42,16 @@ impl StandIn {
 impl Runner for StandIn {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let (id, parameters) = (run.execution.id, Value::Object(run.parameters.action.clone()));
-        let target = serde_json::from_value(parameters["target"].clone())?;
-        let version = serde_json::from_value(parameters["version"].clone())?;
-        self.journal.push(run.services.now(), Entry::Ran { id, target, version, principal: run.principal() });
+        if run.execution.action == LIST_HOSTS {
+            return Ok(AttemptOutcome::new(Status::Succeeded, parameters));
+        }
+        let mut input: Box<Input> = serde_json::from_value(parameters.clone())?;
+        input.principal = serde_json::from_value(run.principal().into())?;
+        input.script = tokio::fs::read_to_string(run.pack_directory().await?.join(SCRIPT)).await?;
+        if let Some(path) = &input.report {
+            input.report = Some(tokio::fs::read_to_string(path).await?);
+        }
+        self.journal.push(run.services.now(), Entry::Ran { id, input });
         let status = match serde_json::from_value(parameters["behavior"].clone())? {
             Behavior::Succeed => Status::Succeeded,
             Behavior::Fail => Status::Failed,

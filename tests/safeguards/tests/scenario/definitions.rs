@@ -5,14 +5,15 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{Cleanup, DELAY_SECONDS, Deciders, Job, Language, SIGNAL_NAME, TTL_SECONDS, Task, User, Workflow};
+use super::*;
 
 const INPUT: [&str; 4] = ["target", "host", "token", "nobody"];
 
-pub fn definition(action: &str, workflow: &Workflow) -> String {
+pub fn definition(scenario: &Scenario, setup: &Setup, action: &str) -> String {
+    let workflow = &scenario.workflows[action];
     let tasks = |write: fn(&Workflow, &str, &Task, &mut Value)| -> Map<String, Value> {
         let written = workflow.tasks.iter().map(|(name, task)| {
-            let mut body = json!({"action": task.action(), "input": input(action, workflow, name)});
+            let mut body = json!({"action": setup.name_of(task.action()), "input": input(scenario, action, name)});
             if workflow.predecessors(task).count() > 1 {
                 body["join"] = json!("all");
             }
@@ -29,9 +30,20 @@ pub fn definition(action: &str, workflow: &Workflow) -> String {
             let output = json!([{"note": "used <% ctx(token) %>"}]);
             let mut document = json!({"version": 1.0, "input": INPUT, "tasks": tasks(orquesta_task), "output": output});
             for (section, key) in [(Cleanup::OnFailure, "on_failure"), (Cleanup::Finally, "finally")] {
-                if let Some((name, _)) = workflow.tasks.iter().find(|(_, task)| task.cleanup == Some(section)) {
-                    document[key] = json!([name]);
+                let is_first = |task: &Task| task.cleanup == Some(section) && workflow.predecessors(task).count() == 0;
+                let names = Vec::from_iter(workflow.tasks.keys().filter(|name| is_first(&workflow.tasks[*name])));
+                if !names.is_empty() {
+                    document[key] = json!(names);
+                    if workflow.short_cleanup {
+                        document["cleanup_timeout"] = json!(CLEANUP_SECONDS);
+                    }
                 }
+            }
+            if scenario.files {
+                document["input"] = json!([&INPUT[..], &["report"]].concat());
+            }
+            if action == RESTORE {
+                document["vars"] = json!([{"private": "<% config('private') %>"}]);
             }
             if let Some(timeout) = workflow.timeout {
                 document["timeout"] = json!(timeout);
@@ -39,7 +51,7 @@ pub fn definition(action: &str, workflow: &Workflow) -> String {
             document
         }
         Language::Mistral => json!({"version": "2.0", action: {"input": INPUT, "tasks": tasks(mistral_task)}}),
-        Language::Chain => chain(action, workflow),
+        Language::Chain => chain(scenario, setup, action),
     };
     format!("{document:#}")
 }
@@ -99,9 +111,11 @@ fn mistral_task(workflow: &Workflow, name: &str, task: &Task, body: &mut Value) 
     }
 }
 
-fn chain(action: &str, workflow: &Workflow) -> Value {
+fn chain(scenario: &Scenario, setup: &Setup, action: &str) -> Value {
+    let workflow = &scenario.workflows[action];
     let nodes = workflow.tasks.iter().map(|(name, task)| {
-        let mut node = json!({"name": name, "ref": task.action(), "parameters": input(action, workflow, name)});
+        let callee = setup.name_of(task.action());
+        let mut node = json!({"name": name, "ref": callee, "parameters": input(scenario, action, name)});
         if let Some(next) = workflow.tasks.keys().find(|other| *other > name) {
             node["on-success"] = json!(next);
         }
@@ -110,7 +124,30 @@ fn chain(action: &str, workflow: &Workflow) -> Value {
     json!({"chain": nodes.collect::<Vec<_>>()})
 }
 
-fn input(action: &str, workflow: &Workflow, task: &str) -> Value {
+fn input(scenario: &Scenario, action: &str, name: &str) -> Value {
+    let workflow = &scenario.workflows[action];
+    let (task, mut input) = (&workflow.tasks[name], portable_input(action, workflow, name));
+    if workflow.language != Language::Orquesta {
+        return input;
+    }
+    if scenario.takes_file(task.action()) {
+        input["report"] = json!("<% ctx(report) %>");
+    }
+    match task.does {
+        Job::Approve(_) => input["title"] = json!("<% ctx(target) %> in <% config('region') %>"),
+        Job::Work(_) | Job::Wipe(_) => {
+            input["callers_region"] = json!("<% config('region') %>");
+            if workflow.tasks.values().any(|task| task.does == Job::AwaitCallback) {
+                input["callback"] = json!(format!("<% callback_url({CALLBACK_NAME}) %>"));
+            }
+        }
+        _ => {}
+    }
+    input
+}
+
+/// Returns the part of a task's input that all languages can express.
+fn portable_input(action: &str, workflow: &Workflow, task: &str) -> Value {
     let [target, host, token, nobody] = INPUT.map(|variable| match workflow.language {
         Language::Orquesta => format!("<% ctx({variable}) %>"),
         Language::Mistral => format!("<% $.{variable} %>"),
@@ -126,6 +163,7 @@ fn input(action: &str, workflow: &Workflow, task: &str) -> Value {
         Job::Call(_) => json!({"target": target, "host": host, "token": token}),
         Job::Sleep => json!({"duration": DELAY_SECONDS}),
         Job::AwaitSignal => json!({"signal": SIGNAL_NAME, "timeout": TTL_SECONDS}),
+        Job::AwaitCallback => json!({"signal": CALLBACK_NAME, "timeout": TTL_SECONDS}),
         Job::Ask => {
             json!({"schema": {"type": "object", "properties": {"go": {"type": "boolean", "description": note}}}})
         }

@@ -4,8 +4,10 @@ use serde_json::{Value, json};
 
 use super::*;
 
+const FAILURE_TRIGGER: &str = "core.st2.execution.failed";
+
 pub struct File {
-    /// Relative to the node's data directory.
+    /// Relative to the pack's directory.
     pub path: String,
     pub text: String,
 }
@@ -18,35 +20,70 @@ fn pack_and_name(reference: &str) -> (&str, &str) {
     reference.split_once('.').unwrap_or_default()
 }
 
-pub fn all(scenario: &Scenario) -> Vec<File> {
+fn manifest(name: &str, edition: u8) -> File {
+    let mut pack = json!({"ref": name, "name": name, "description": name, "version": "1.0.0", "author": "Squall"});
+    pack["edition"] = json!(edition);
+    file("pack", pack)
+}
+
+pub fn core() -> Vec<File> {
+    let alarm = json!({"name": "noop", "runner_type": "noop", "parameters": {"failed": {"type": "string"}}});
+    vec![
+        manifest("core", 1),
+        file("actions/wait", include_str!("../../../../packs/core/actions/wait.yaml")),
+        file("actions/signal", include_str!("../../../../packs/core/actions/signal.yaml")),
+        file("actions/approve", include_str!("../../../../packs/core/actions/approve.yaml")),
+        file("actions/ask", include_str!("../../../../packs/core/actions/ask.yaml")),
+        file("actions/noop", alarm),
+    ]
+}
+
+/// Returns the administrators' pack, which is never removed.
+pub fn site(scenario: &Scenario, setup: &Setup) -> Vec<File> {
+    let mut files = vec![manifest("site", 1), alarm_rule()];
+    if scenario.choices == Some(Choices::Action) {
+        let parameters =
+            json!({"stdout": {"type": "string", "default": format!("{{{{ st2kv.system.{HOSTS_KEY} }}}}")}});
+        files.push(file("actions/hosts", json!({"name": "hosts", "runner_type": RUNNER, "parameters": parameters})));
+    }
+    files.extend(policies("site", scenario, setup));
+    files
+}
+
+pub fn of_pack(pack: Pack, scenario: &Scenario, setup: &Setup) -> Vec<File> {
     let mut files = vec![
-        file("system/core/actions/wait", include_str!("../../../../packs/core/actions/wait.yaml")),
-        file("system/core/actions/signal", include_str!("../../../../packs/core/actions/signal.yaml")),
-        file("system/core/actions/approve", include_str!("../../../../packs/core/actions/approve.yaml")),
-        file("system/core/actions/ask", include_str!("../../../../packs/core/actions/ask.yaml")),
-        config_schema(false),
+        manifest(&pack.to_string(), if setup.has(&Switch::SecondEdition(pack)) { 2 } else { 1 }),
+        config_schema(pack == Pack::Db && setup.has_password),
+        File { path: SCRIPT.to_owned(), text: setup.value(pack, Part::Script) },
     ];
-    for (folder, name) in [("system", "core"), ("packs", "ops"), ("packs", "db")] {
-        let pack = json!({"ref": name, "name": name, "description": name, "version": "1.0.0", "author": "Squall"});
-        files.push(file(&format!("{folder}/{name}/pack"), pack));
+    let actions = [WORK, WIPE].into_iter().chain(scenario.workflows.keys().map(String::as_str));
+    for reference in actions.filter(|action| Pack::of(action) == Some(pack)) {
+        let (name, metadata) = (pack_and_name(setup.name_of(reference)).1, action(scenario, setup, reference));
+        if metadata["internal"] != true {
+            files.push(alias(setup.name_of(reference)));
+        }
+        files.push(file(&format!("actions/{name}"), metadata));
+        if scenario.workflows.contains_key(reference) {
+            files.push(file(&format!("actions/workflows/{name}"), definition(scenario, setup, reference)));
+        }
     }
-    for action in [WORK, WIPE] {
-        files.extend(action_with_alias(action, &stand_in_action(scenario, action, 0)));
-    }
-    for (action, workflow) in &scenario.workflows {
-        files.extend(action_with_alias(action, &workflow_action(action, workflow)));
-        let path = format!("packs/ops/actions/workflows/{}", pack_and_name(action).1);
-        files.push(file(&path, definition(action, workflow)));
-    }
-    for (index, generated) in scenario.policies.iter().enumerate() {
-        files.push(file(&format!("packs/ops/policies/p{index}"), policy(&format!("ops.p{index}"), generated)));
-    }
-    files.extend(scenario.rule.iter().map(|generated| file("packs/ops/rules/alerts", rule(generated))));
-    if scenario.teams {
-        files.push(listening_rule("results", "core.st2.generic.actiontrigger"));
-        files.push(listening_rule("failures", "core.st2.execution.failed"));
+    files.extend(policies(&pack.to_string(), scenario, setup));
+    match pack {
+        Pack::Ops => files.extend(scenario.rule.iter().map(|generated| file("rules/alerts", rule(setup, generated)))),
+        Pack::Db if scenario.teams => files.extend([
+            listening_rule("results", "core.st2.generic.actiontrigger"),
+            listening_rule("failures", FAILURE_TRIGGER),
+            alarm_rule(),
+        ]),
+        Pack::Db => {}
     }
     files
+}
+
+fn alarm_rule() -> File {
+    let action = json!({"ref": ALARM, "parameters": {"failed": "{{ trigger.execution_id }}"}});
+    let rule = json!({"name": "alarm", "enabled": true, "trigger": {"type": FAILURE_TRIGGER}, "action": action});
+    file("rules/alarm", rule)
 }
 
 /// Returns a rule of the team `db` that would fire for the executions of `ops`.
@@ -58,55 +95,104 @@ fn listening_rule(name: &str, trigger: &str) -> File {
         "criteria": {"trigger.action_ref": {"type": "startswith", "pattern": "ops."}},
         "action": {"ref": WIPE, "parameters": {"target": "overheard", "host": "db1"}},
     });
-    file(&format!("packs/db/rules/{name}"), rule)
+    file(&format!("rules/{name}"), rule)
 }
 
-fn action_with_alias(action: &str, metadata: &Value) -> [File; 2] {
-    let (pack, name) = pack_and_name(action);
+fn alias(action: &str) -> File {
+    let name = pack_and_name(action).1;
     let formats = [format!("run {action} {{{{target}}}} on {{{{host}}}} with {{{{token}}}}")];
-    let alias = json!({"name": name, "action_ref": action, "formats": formats});
-    [file(&format!("packs/{pack}/actions/{name}"), metadata), file(&format!("packs/{pack}/aliases/{name}"), alias)]
+    file(&format!("aliases/{name}"), json!({"name": name, "action_ref": action, "formats": formats}))
 }
 
-fn action(reference: &str, runner: &str) -> Value {
-    let (pack, name) = pack_and_name(reference);
-    json!({"pack": pack, "name": name, "runner_type": runner, "enabled": true, "parameters": {
+pub fn action(scenario: &Scenario, setup: &Setup, reference: &str) -> Value {
+    let (pack, name) = pack_and_name(setup.name_of(reference));
+    let is_enabled = !setup.has(&Switch::Disabled(reference.to_owned()));
+    let mut action = json!({"pack": pack, "name": name, "enabled": is_enabled, "parameters": {
         "target": {"type": "string", "required": true},
         "host": {"type": "string", "required": true},
         "token": {"type": "string", "secret": true},
-    }})
-}
-
-pub fn stand_in_action(scenario: &Scenario, reference: &str, version: u64) -> Value {
-    let mut action = action(reference, "stand-in");
-    action["parameters"]["note"] = json!({"type": "string"});
-    action["parameters"]["behavior"] = json!({"type": "string", "default": Behavior::Hold});
-    action["parameters"]["version"] = json!({"type": "integer", "default": version});
-    if scenario.teams {
-        let default = format!("{{{{ st2kv.system.{}.token | decrypt_kv }}}}", pack_and_name(reference).0);
-        action["parameters"]["password"] = json!({"type": "string", "default": default});
+    }});
+    if scenario.takes_file(reference) {
+        action["parameters"]["report"] = json!({"type": "file"});
     }
-    action
-}
-
-pub fn workflow_action(reference: &str, workflow: &Workflow) -> Value {
-    let runner = match workflow.language {
+    let Some(workflow) = scenario.workflows.get(reference) else { return stand_in(scenario, setup, reference, action) };
+    action["runner_type"] = json!(match workflow.language {
         Language::Orquesta => "orquesta",
         Language::Mistral => "mistral-v2",
         Language::Chain => "action-chain",
-    };
-    let mut action = action(reference, runner);
-    action["entry_point"] = json!(format!("workflows/{}.yaml", pack_and_name(reference).1));
+    });
+    action["entry_point"] = json!(format!("workflows/{name}.yaml"));
     action["parameters"]["nobody"] = json!({"type": "array", "default": []});
     action
 }
 
-pub fn config_schema(has_secret: bool) -> File {
-    let mut schema = json!({"url": {"type": "string"}});
-    if has_secret {
-        schema["password"] = json!({"type": "string", "secret": true});
+fn stand_in(scenario: &Scenario, setup: &Setup, reference: &str, mut action: Value) -> Value {
+    action["runner_type"] = json!(RUNNER);
+    let parameters = &mut action["parameters"];
+    for name in ["note", "callers_region", "callback"] {
+        parameters[name] = json!({"type": "string"});
     }
-    file("packs/db/config.schema", schema)
+    parameters["behavior"] = json!({"type": "string", "default": Behavior::Hold});
+    parameters["version"] = json!({"type": "integer", "default": if reference == WORK { setup.version } else { 0 }});
+    // Immutable defaults are rendered when the action starts.
+    let immutable = |default: &str| json!({"type": "string", "immutable": true, "default": default});
+    parameters["region"] = immutable("{{ config_context.region }}");
+    parameters["login"] = immutable("login {{ config_context.passphrase }}");
+    if scenario.teams {
+        let default = format!("{{{{ st2kv.system.{}.token | decrypt_kv }}}}", pack_and_name(reference).0);
+        parameters["password"] = json!({"type": "string", "default": default});
+        parameters["header"] = immutable(&format!("Bearer {default}"));
+    }
+    if reference == WORK {
+        match scenario.choices {
+            Some(Choices::Key) => parameters["host"]["choices"] = json!({"key": HOSTS_KEY}),
+            Some(Choices::Action) => parameters["host"]["choices"] = json!({"action": LIST_HOSTS}),
+            None => {}
+        }
+        if scenario.teams && scenario.pool {
+            action["pool"] = json!(POOL);
+        }
+        if setup.has(&Switch::Internal) {
+            action["internal"] = json!(true);
+        }
+    }
+    action
+}
+
+fn config_schema(has_password: bool) -> File {
+    let (plain, secret) = (json!({"type": "string"}), json!({"type": "string", "secret": true}));
+    let mut schema = json!({"region": plain, "private": plain, "passphrase": secret});
+    if has_password {
+        schema["password"] = secret;
+    }
+    file("config.schema", schema)
+}
+
+pub fn config(pack: Pack, setup: &Setup) -> Value {
+    let value = |part| setup.value(pack, part);
+    let mut config = json!({"region": value(Part::Setting), "passphrase": value(Part::Passphrase)});
+    if pack == Pack::Db {
+        config["private"] = json!(PRIVATE_SETTING);
+        if setup.has_password {
+            config["password"] = json!(SECRET);
+        }
+    }
+    config
+}
+
+fn policies(pack: &str, scenario: &Scenario, setup: &Setup) -> impl Iterator<Item = File> {
+    let all = (0..scenario.policies.len()).map(|index| policy_at(scenario, setup, index));
+    all.filter(move |(_, body)| body["pack"] == pack)
+        .map(|(reference, body)| file(&format!("policies/{}", pack_and_name(&reference).1), body))
+}
+
+/// Returns the ref and the definition of one of the scenario's policies.
+pub fn policy_at(scenario: &Scenario, setup: &Setup, index: usize) -> (String, Value) {
+    let Policy { action, effect } = &scenario.policies[index];
+    let reference = format!("{}.p{index}", if action == ALL_OF_OPS { "site" } else { pack_and_name(action).0 });
+    let mut body = policy(&reference, &Policy { action: setup.name_of(action).to_owned(), effect: *effect });
+    body["enabled"] = json!(!setup.has(&Switch::PolicyDisabled(index)));
+    (reference, body)
 }
 
 pub fn policy(reference: &str, policy: &Policy) -> Value {
@@ -129,7 +215,7 @@ pub fn policy(reference: &str, policy: &Policy) -> Value {
     json!({"pack": pack, "name": name, "resource_ref": policy.action, "policy_type": kind, "parameters": parameters})
 }
 
-fn rule(rule: &Rule) -> Value {
+fn rule(setup: &Setup, rule: &Rule) -> Value {
     let parameters = json!({"target": "{{ item.target }}", "host": "{{ item.host }}", "token": SECRET});
     let mut body = json!({
         "name": pack_and_name(RULE).1,
@@ -138,7 +224,7 @@ fn rule(rule: &Rule) -> Value {
         "for_each": "trigger.body.alerts",
         "key": "{{ item.host }}",
         "criteria": {"item.status": {"type": "equals", "pattern": "firing"}},
-        "action": {"ref": rule.action, "parameters": parameters},
+        "action": {"ref": setup.name_of(&rule.action), "parameters": parameters},
     });
     if let Some(mode) = rule.while_running {
         body["while_running"] = json!(mode);

@@ -14,52 +14,67 @@ enum Theme {
     Control,
     Reruns,
     Events,
+    /// Work waits for approvals and windows while its packs, settings and teams change.
+    Changes,
+    /// Cleanups, also inside another team's workflow.
+    Cleanups,
 }
 
 /// The kinds of steps, with their weights in each theme.
-const STEPS: &[([usize; 3], MakeStep)] = &[
-    ([8, 2, 2], Dice::run),
-    ([1, 1, 1], |d| Step::Rerun { user: d.user(), pick: d.pick() }),
-    ([10, 16, 2], |d| d.rerun_task(None)),
-    ([2, 16, 1], |d| d.rerun_task(Some(Edit::Target))),
-    ([0, 4, 0], |d| d.rerun_task(Some(Edit::Deciders))),
-    ([14, 2, 2], |d| d.control(Control::Pause)),
-    ([10, 4, 3], |d| d.control(Control::Resume)),
-    ([5, 3, 2], |d| d.control(Control::Cancel)),
-    ([2, 1, 1], |d| d.control(Control::ForceCancel)),
-    ([3, 1, 1], |d| Step::Bulk {
+const STEPS: &[([usize; 5], MakeStep)] = &[
+    ([8, 2, 2, 8, 5], Dice::run),
+    ([1, 1, 1, 1, 1], |d| Step::Rerun { user: d.user(), pick: d.pick() }),
+    ([10, 16, 2, 3, 2], |d| d.rerun_task(None)),
+    ([2, 16, 1, 3, 0], |d| d.rerun_task(Some(Edit::Target))),
+    ([0, 4, 0, 0, 0], |d| d.rerun_task(Some(Edit::Deciders))),
+    ([14, 2, 2, 3, 6], |d| d.control(Control::Pause)),
+    ([10, 4, 3, 3, 3], |d| d.control(Control::Resume)),
+    ([5, 3, 2, 2, 8], |d| d.control(Control::Cancel)),
+    ([2, 1, 1, 1, 4], |d| d.control(Control::ForceCancel)),
+    ([3, 1, 1, 1, 1], |d| Step::Bulk {
         user: d.user(),
         change: d.one_of(&[BulkChange::Cancel, BulkChange::Pause, BulkChange::Resume, BulkChange::Rerun]),
     }),
-    ([6, 8, 2], |d| Step::Decide { user: d.user(), pick: d.pick(), reject: d.chance(30) }),
-    ([12, 16, 8], |d| Step::Decide { user: User::Approver, pick: d.pick(), reject: d.chance(40) }),
-    ([16, 10, 20], |d| Step::Finish { pick: d.pick(), fail: d.chance(50) }),
-    ([4, 6, 3], |_| Step::Drain),
-    ([8, 4, 4], |d| Step::Signal { user: d.user() }),
-    ([4, 2, 24], |d| Step::Notify((0..=d.below(2)).map(|_| d.alert()).collect())),
-    ([0, 0, 4], |d| Step::Mute { user: d.user(), host: d.maybe(50, Dice::host), seconds: d.one_of(&[6, 3_600]) }),
-    ([0, 0, 6], |d| Step::Unmute { user: d.user() }),
-    ([1, 2, 1], |d| Step::Save { user: d.user(), action: d.action() }),
-    ([0, 3, 0], |_| Step::Redefine),
-    ([3, 2, 2], |d| Step::OverrideWindow { user: d.user(), pick: d.pick() }),
-    ([1, 0, 0], |d| Step::Block { action: d.action() }),
-    ([0, 0, 4], |d| d.one_of(&[Step::Configure, Step::RollBack])),
-    ([8, 6, 8], |d| Step::Wait(d.one_of(&[1, 2, 2, 5, 5, 5, 5, 5, 12, 50]))),
-    ([2, 1, 1], |d| Step::SetStatus { user: d.user(), pick: d.pick(), fail: d.chance(30) }),
-    ([14, 5, 4], |d| Step::Race { turns: d.random.random_range(0..24) }),
-    ([1, 1, 1], |_| Step::Restart),
-    ([4, 3, 3], |d| Step::Crash { after_writes: d.random.random_range(0..8) }),
+    ([6, 8, 2, 2, 3], |d| Step::Decide { user: d.user(), pick: d.pick(), reject: d.chance(30) }),
+    ([12, 16, 8, 14, 8], |d| Step::Decide { user: User::Approver, pick: d.pick(), reject: d.chance(40) }),
+    ([16, 10, 20, 10, 20], |d| Step::Finish { pick: d.pick(), fail: d.chance(50) }),
+    ([4, 6, 3, 2, 1], |_| Step::Drain),
+    ([8, 4, 4, 2, 2], |d| Step::Signal { user: d.user() }),
+    ([4, 2, 24, 2, 1], |d| Step::Notify((0..=d.below(2)).map(|_| d.alert()).collect())),
+    ([0, 0, 4, 0, 0], |d| Step::Mute { user: d.user(), host: d.maybe(50, Dice::host), seconds: d.one_of(&[6, 3_600]) }),
+    ([0, 0, 6, 0, 0], |d| Step::Unmute { user: d.user() }),
+    ([1, 2, 1, 1, 0], |d| Step::Save { user: d.user(), action: d.action() }),
+    ([0, 3, 0, 1, 0], |_| Step::Redefine),
+    ([3, 2, 2, 1, 0], |d| Step::OverrideWindow { user: d.user(), pick: d.pick() }),
+    ([1, 0, 0, 0, 0], |d| Step::Block { action: d.action() }),
+    ([0, 0, 4, 0, 0], |d| d.one_of(&[Step::Configure, Step::RollBack])),
+    ([8, 6, 8, 6, 8], |d| Step::Wait(d.one_of(&[1, 2, 2, 5, 5, 5, 5, 5, 12, 50]))),
+    ([2, 1, 1, 0, 0], |d| Step::SetStatus { user: d.user(), pick: d.pick(), fail: d.chance(30) }),
+    ([14, 5, 4, 2, 3], |d| Step::Race { turns: d.random.random_range(0..24) }),
+    ([1, 1, 1, 1, 1], |_| Step::Restart),
+    ([4, 3, 3, 2, 2], |d| Step::Crash { after_writes: d.random.random_range(0..8) }),
+    ([3, 3, 3, 24, 6], |d| Step::Flip(d.switch())),
+    ([1, 4, 1, 20, 2], Dice::update),
+    ([0, 4, 1, 2, 1], |d| Step::Purge { pick: d.pick() }),
+    ([0, 2, 0, 1, 0], |d| Step::RerunInvalid { pick: d.pick() }),
+    ([1, 0, 0, 0, 5], |d| Step::CancelPack(d.one_of(&Pack::ALL))),
+    ([10, 6, 6, 8, 10], |d| Step::CallBack { pick: d.pick() }),
+    ([1, 1, 1, 3, 6], |d| d.one_of(&[Step::LoseState, Step::StateOutage, Step::Downtime])),
 ];
 
 pub fn generate(seed: u64) -> Scenario {
-    let theme = [Theme::Control, Theme::Reruns, Theme::Events][(seed % 3) as usize];
-    let mut dice = Dice { random: StdRng::seed_from_u64(seed), theme, workflows: &[] };
-    let names = &WORKFLOWS[..dice.one_of(&[1, 1, 2, 2, 3])];
+    let theme = [Theme::Control, Theme::Reruns, Theme::Events, Theme::Changes, Theme::Cleanups][(seed % 5) as usize];
+    let mut dice = Dice { random: StdRng::seed_from_u64(seed), theme, workflows: &[], switches: Vec::new() };
+    let restore = dice.maybe(dice.by_theme([20, 15, 10, 30, 65]), Dice::restore);
+    let names = &WORKFLOWS[..dice.one_of(if restore.is_some() { &[1, 1, 1, 1, 2] } else { &[1, 1, 2, 2, 3] })];
     dice.workflows = names;
-    let workflows = (0..names.len()).map(|at| (names[at].to_owned(), dice.workflow(&names[at + 1..]))).collect();
-    let rule = dice.maybe(dice.by_theme([15, 15, 100]), Dice::rule);
+    let callees = Vec::from_iter(names.iter().copied().chain(restore.as_ref().map(|_| RESTORE)));
+    let of_ops = (0..names.len()).map(|at| (names[at].to_owned(), dice.workflow(&callees[at + 1..])));
+    let workflows = of_ops.chain(restore.map(|workflow| (RESTORE.to_owned(), workflow))).collect();
+    let rule = dice.maybe(dice.by_theme([15, 15, 100, 15, 10]), Dice::rule);
     let retried = rule.as_ref().map_or_else(|| dice.action(), |rule| rule.action.clone());
-    let retry = dice.maybe(dice.by_theme([15, 20, 60]), |_| Policy { action: retried, effect: Effect::Retries(2) });
+    let retry =
+        dice.maybe(dice.by_theme([15, 20, 60, 15, 10]), |_| Policy { action: retried, effect: Effect::Retries(2) });
     let policies: Vec<Policy> = retry.into_iter().chain(dice.limits()).collect();
     let kinds: Vec<MakeStep> = STEPS.iter().flat_map(|(weights, make)| vec![*make; dice.by_theme(*weights)]).collect();
     let first = Step::Run { user: User::Operator, action: names[0].to_owned(), host: 0, way: Way::Api };
@@ -71,18 +86,38 @@ pub fn generate(seed: u64) -> Scenario {
     for _ in 0..32 {
         let step = dice.one_of(&kinds)(&mut dice);
         // Only a completed workflow can be continued.
-        if matches!(step, Step::RerunTask { .. }) && dice.chance(dice.by_theme([10, 60, 10])) {
+        if matches!(step, Step::RerunTask { .. }) && dice.chance(dice.by_theme([10, 60, 10, 30, 10])) {
             steps.push(Step::Drain);
         }
         steps.push(step);
     }
-    Scenario { teams: seed % 2 == 1, workflows, policies, rule, steps }
+    let initially = [
+        (40, Switch::SecondEdition(Pack::Ops)),
+        (40, Switch::SecondEdition(Pack::Db)),
+        (15, Switch::PolicyDisabled(0)),
+        (10, Switch::Internal),
+    ];
+    Scenario {
+        teams: seed % 2 == 1,
+        offers: dice.chance(80),
+        pool: dice.chance(30),
+        installed: dice.chance(dice.by_theme([30, 50, 30, 90, 50])),
+        files: dice.chance(30),
+        choices: dice.maybe(35, |d| d.one_of(&[Choices::Key, Choices::Key, Choices::Action])),
+        initially: initially.into_iter().filter_map(|(percent, switch)| dice.maybe(percent, |_| switch)).collect(),
+        workflows,
+        policies,
+        rule,
+        steps,
+    }
 }
 
 struct Dice {
     random: StdRng,
     theme: Theme,
     workflows: &'static [&'static str],
+    /// The switches that steps have flipped once.
+    switches: Vec<Switch>,
 }
 
 impl Dice {
@@ -102,8 +137,51 @@ impl Dice {
         choices[self.below(choices.len())].clone()
     }
 
-    fn by_theme(&self, values: [usize; 3]) -> usize {
+    fn by_theme(&self, values: [usize; 5]) -> usize {
         values[self.theme as usize]
+    }
+
+    fn pack(&mut self) -> Pack {
+        self.one_of(&[Pack::Ops, Pack::Ops, Pack::Ops, Pack::Db])
+    }
+
+    fn update(&mut self) -> Step {
+        use Part::*;
+        Step::Update { part: self.one_of(&[Script, Script, Setting, Setting, Passphrase, Key]), pack: self.pack() }
+    }
+
+    /// Often undoes the latest switch, because little can run while several are on.
+    fn switch(&mut self) -> Switch {
+        use Switch::*;
+        if self.chance(60)
+            && let Some(latest) = self.switches.pop()
+        {
+            return latest;
+        }
+        let all = [
+            Removed(self.pack()),
+            SecondEdition(self.pack()),
+            Renamed,
+            Renamed,
+            Internal,
+            Deleted,
+            Disabled(self.action()),
+            Disabled(self.one_of(&[WORK, WIPE]).to_owned()),
+            RunnerDisabled,
+            PolicyDisabled(0),
+            PolicyDisabled(self.below(4)),
+            HostRetired,
+            HostRetired,
+            OfferWithdrawn,
+            OfferWithdrawn,
+            Dismissed(self.one_of(&[User::Author, User::Operator])),
+            TeamRenamed,
+            KeysWithdrawn,
+            PoolWithdrawn,
+        ];
+        let switch = self.one_of(&all);
+        self.switches.push(switch.clone());
+        switch
     }
 
     fn alert(&mut self) -> Alert {
@@ -131,7 +209,7 @@ impl Dice {
     }
 
     fn run(&mut self) -> Step {
-        let action = if self.chance(10) { WIPE.to_owned() } else { self.action() };
+        let action = if self.chance(10) { self.one_of(&[WIPE, RESTORE]).to_owned() } else { self.action() };
         let way = self.maybe(25, |d| d.one_of(&[Way::Alias, Way::Draft])).unwrap_or_default();
         Step::Run { user: self.user(), action, host: self.host(), way }
     }
@@ -151,18 +229,32 @@ impl Dice {
     }
 
     fn workflow(&mut self, callees: &[&str]) -> Workflow {
-        let language =
-            self.maybe(25, |d| d.one_of(&[Language::Mistral, Language::Mistral, Language::Chain])).unwrap_or_default();
+        let language = self
+            .maybe(self.by_theme([25, 25, 25, 25, 8]), |d| {
+                d.one_of(&[Language::Mistral, Language::Mistral, Language::Chain])
+            })
+            .unwrap_or_default();
         let names = &["a", "b", "c", "d"][..self.one_of(&[1, 2, 2, 2, 2, 3, 3, 3, 4])];
         let tasks = (0..names.len()).map(|at| (names[at].to_owned(), self.task(&names[..at], callees))).collect();
-        let mut workflow = Workflow { language, tasks, timeout: None };
-        if language == Language::Orquesta && self.chance(50) {
+        let mut workflow = Workflow { language, tasks, ..Workflow::default() };
+        if language == Language::Orquesta && self.chance(self.by_theme([50, 50, 50, 50, 100])) {
             self.extend(&mut workflow, callees);
         }
         workflow
     }
 
-    /// Adds timeouts, batches, polling and cleanup tasks.
+    /// Returns the workflow of `db`, which runs only that pack's actions.
+    fn restore(&mut self) -> Workflow {
+        let mut workflow = self.workflow(&[]);
+        for task in workflow.tasks.values_mut() {
+            if let Job::Work(behavior) = task.does {
+                task.does = Job::Wipe(behavior);
+            }
+        }
+        workflow
+    }
+
+    /// Adds timeouts, batches, polling, callbacks and cleanup tasks.
     fn extend(&mut self, workflow: &mut Workflow, callees: &[&str]) {
         let timeout = |d: &mut Self| d.one_of(&[1, 3, 10]);
         workflow.timeout = self.maybe(30, timeout);
@@ -172,15 +264,22 @@ impl Dice {
             // An approval whose rejection is tolerated guards nothing.
             task.max_failures = if matches!(task.does, Job::Approve(_)) { 0 } else { self.below(2) };
             task.polls = self.chance(30);
+            if !task.after.is_empty() && self.chance(25) {
+                task.does = Job::AwaitCallback;
+            }
         }
-        for (name, section) in [("undo", Cleanup::OnFailure), ("last", Cleanup::Finally)] {
-            let task = self.maybe(70, |d| Task {
-                does: d.job(false, callees),
-                delayed: d.chance(20),
-                cleanup: Some(section),
-                ..Task::default()
-            });
-            workflow.tasks.extend(task.map(|task| (name.to_owned(), task)));
+        workflow.short_cleanup = self.chance(50);
+        for (names, section) in [(["undo", "undo2"], Cleanup::OnFailure), (["last", "last2"], Cleanup::Finally)] {
+            for at in 0..self.one_of(&[0, 1, 2, 2]) {
+                let task = Task {
+                    does: self.job(false, if at == 0 { callees } else { &[] }),
+                    after: Vec::from_iter((at > 0 && self.chance(80)).then(|| names[0].to_owned())),
+                    delayed: self.chance(20),
+                    cleanup: Some(section),
+                    ..Task::default()
+                };
+                workflow.tasks.insert(names[at].to_owned(), task);
+            }
         }
     }
 
@@ -190,13 +289,13 @@ impl Dice {
             does: self.job(earlier.is_empty(), callees),
             after: earlier
                 .iter()
-                .filter(|_| self.chance(self.by_theme([50, 75, 60])))
+                .filter(|_| self.chance(self.by_theme([50, 75, 60, 80, 70])))
                 .map(|name| (*name).to_owned())
                 .collect(),
             on_failure: self.chance(10),
             items,
             concurrency: items.and_then(|items| self.maybe(75, |_| items - 1)),
-            delayed: self.chance(self.by_theme([35, 8, 15])),
+            delayed: self.chance(self.by_theme([35, 8, 15, 35, 20])),
             retried: self.chance(15),
             ..Task::default()
         }
@@ -207,7 +306,7 @@ impl Dice {
         if !callees.is_empty() && self.chance(if is_first { 30 } else { 50 }) {
             return Job::Call(self.one_of(callees).to_owned());
         }
-        if self.chance(if is_first { self.by_theme([35, 75, 30]) } else { 15 }) {
+        if self.chance(if is_first { self.by_theme([35, 75, 30, 50, 10]) } else { 15 }) {
             let somebody = self.one_of(&[Anyone, ApproverByName, ApproverByRole, NotRequester]);
             let deciders = if self.chance(5) { Nobody } else { somebody };
             return Job::Approve(Approval { deciders, expires: self.chance(15) });
@@ -221,16 +320,26 @@ impl Dice {
         }
     }
 
-    /// An action can have one policy of each type.
+    /// An action can have several windows, and one policy of each other type.
     fn limits(&mut self) -> Vec<Policy> {
         use Effect::*;
         let window = self.one_of(&[DelayInMinute(0), DelayInMinute(1), DelayInMinute(1), CancelInMinute(1)]);
-        let threshold = self.one_of(&[DelayAbove(1), DelayAbove(1), DelayAbove(2), CancelAbove(2)]);
-        let effects = [(30, threshold), (30, OnePerHost), (15, window), (15, NeedsApproval)];
+        let threshold = self.one_of(&[DelayAbove(1), DelayAbove(1), DelayAbove(2), CancelAbove(1), CancelAbove(2)]);
+        let percent = self.by_theme([15, 15, 15, 50, 20]);
+        let effects = [(percent, NeedsApproval), (percent, window), (30, threshold), (30, OnePerHost)];
         let policy = |(percent, effect)| {
-            self.maybe(percent, |d| Policy { action: if d.chance(35) { WORK.to_owned() } else { d.action() }, effect })
+            self.maybe(percent, |d| {
+                let action = if d.chance(45) { d.one_of(&[WORK, WORK, WORK, WIPE]).to_owned() } else { d.action() };
+                Policy { action, effect }
+            })
         };
-        effects.into_iter().filter_map(policy).collect()
+        let mut policies: Vec<Policy> = effects.into_iter().filter_map(policy).collect();
+        let windowed = policies.iter().find(|policy| policy.effect == window).map(|policy| policy.action.clone());
+        policies.extend(self.maybe(percent / 2, |d| Policy {
+            action: windowed.filter(|_| d.chance(50)).unwrap_or_else(|| ALL_OF_OPS.to_owned()),
+            effect: d.one_of(&[DelayInMinute(0), DelayInMinute(1), CancelInMinute(1)]),
+        }));
+        policies
     }
 
     fn rule(&mut self) -> Rule {

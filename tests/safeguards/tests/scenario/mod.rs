@@ -1,4 +1,4 @@
-//! A scenario: the content of the pack `ops`, and what happens to it.
+//! A scenario: the content of the packs `ops` and `db`, and what happens to it.
 //!
 //! The shrinker removes parts of its JSON form, so the default of each field is its simplest value.
 
@@ -6,6 +6,7 @@ mod definitions;
 pub mod files;
 mod generate;
 mod pack;
+mod setup;
 mod shrink;
 mod step;
 mod user;
@@ -21,18 +22,35 @@ use serde_json::{Value, json};
 pub use definitions::definition;
 pub use generate::generate;
 pub use pack::*;
+pub use setup::{Pack, Part, Setup, Switch};
 pub use shrink::shrink;
 pub use step::{Alert, Control, Edit, Step, Way};
 pub use user::User;
 
 /// The value of every secret parameter and setting.
 pub const SECRET: &str = "marked-secret-7f3a";
+/// The start of each secret that steps replace. Masking one of them doesn't hide the next.
+pub const ROTATED_SECRET: &str = "rotated-secret";
+/// A plain setting that `db.restore` reads into a variable, and passes to nothing.
+pub const PRIVATE_SETTING: &str = "private-to-db";
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Scenario {
     /// The packs `ops` and `db` belong to teams of these names.
     pub teams: bool,
+    /// With teams: `db` offers its actions to `ops`.
+    pub offers: bool,
+    /// With teams: `ops.work` runs in a pool of its team.
+    pub pool: bool,
+    /// The packs are installed, and so have revisions. Otherwise they are directories of the node.
+    pub installed: bool,
+    /// Users upload a file with each run, which Orquesta workflows pass on.
+    pub files: bool,
+    /// The source of the hosts that `ops.work` accepts.
+    pub choices: Option<Choices>,
+    /// Editions, disabled policies and `internal` at the start.
+    pub initially: Vec<Switch>,
     /// By ref.
     pub workflows: BTreeMap<String, Workflow>,
     pub policies: Vec<Policy>,
@@ -46,13 +64,26 @@ impl Scenario {
         Ok(serde_json::from_value(value)?)
     }
 
-    /// Returns `false` if it refers to an action that doesn't exist, or has an empty workflow.
+    pub fn has_action(&self, action: &str) -> bool {
+        [WORK, WIPE].contains(&action) || self.workflows.contains_key(action)
+    }
+
+    pub fn takes_file(&self, action: &str) -> bool {
+        let is_orquesta = |workflow: &Workflow| workflow.language == Language::Orquesta;
+        self.files && self.has_action(action) && self.workflows.get(action).is_none_or(is_orquesta)
+    }
+
+    /// Returns `false` if it refers to an action that doesn't exist, or has an invalid workflow.
     fn is_valid(&self) -> bool {
         let called = self.workflows.values().flat_map(|workflow| workflow.tasks.values()).map(Task::action);
         let limited = self.policies.iter().map(|policy| policy.action.as_str());
         let mut used = called.chain(limited).chain(self.rule.iter().map(|rule| rule.action.as_str()));
-        used.all(|action| [WORK, WIPE, APPROVE, ASK, WAIT].contains(&action) || self.workflows.contains_key(action))
-            && self.workflows.values().all(|workflow| workflow.tasks.values().any(|task| task.cleanup.is_none()))
+        used.all(|action| [APPROVE, ASK, WAIT, ALL_OF_OPS].contains(&action) || self.has_action(action))
+            && self.workflows.values().all(Workflow::is_valid)
+            && self
+                .workflows
+                .get(RESTORE)
+                .is_none_or(|restore| restore.tasks.values().all(|task| task.action() != WORK))
     }
 }
 
@@ -63,8 +94,8 @@ impl fmt::Display for Scenario {
         // No string needs quotes.
         let flow = |value: &Value| value.to_string().replace('"', "").replace(':', ": ").replace(',', ", ");
         for (name, part) in shrink::prune(json!(self), is_same).as_object().into_iter().flatten() {
-            if part.is_boolean() {
-                writeln!(f, "{name}: {part}")?;
+            if part.is_boolean() || part.is_string() {
+                writeln!(f, "{name}: {}", flow(part))?;
                 continue;
             }
             writeln!(f, "{name}:")?;

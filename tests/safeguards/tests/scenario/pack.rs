@@ -1,4 +1,4 @@
-//! The generated content of the pack `ops`.
+//! The generated content of the packs `ops` and `db`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,6 +8,22 @@ use serde::{Deserialize, Serialize};
 pub const WORKFLOWS: [&str; 3] = ["ops.outer", "ops.middle", "ops.inner"];
 /// A stand-in action.
 pub const WORK: &str = "ops.work";
+/// Its name after a renaming. The model knows it by its first name.
+pub const RENAMED_WORK: &str = "ops.toil";
+/// The pattern of a company-wide window.
+pub const ALL_OF_OPS: &str = "ops.*";
+/// Lists the choices of hosts. The model ignores its executions.
+pub const LIST_HOSTS: &str = "site.hosts";
+pub const HOSTS_KEY: &str = "ops.hosts";
+/// The action of the rules for failures. Its executions count as alarms, not as work.
+pub const ALARM: &str = "core.noop";
+/// The runner type of the stand-in actions.
+pub const RUNNER: &str = "local-shell-cmd";
+pub const POOL: &str = "edge";
+/// Name of the file that stands for the code of a pack's actions.
+pub const SCRIPT: &str = "script.txt";
+/// A workflow of another team.
+pub const RESTORE: &str = "db.restore";
 /// A stand-in action of another team.
 pub const WIPE: &str = "db.wipe";
 pub const APPROVE: &str = "core.approve";
@@ -16,6 +32,7 @@ pub const WAIT: &str = "core.wait";
 pub const SIGNAL: &str = "core.signal";
 /// Name of the signal that all waits share.
 pub const SIGNAL_NAME: &str = "go";
+pub const CALLBACK_NAME: &str = "back";
 /// Route of the approvals that policies ask for.
 pub const POLICY_ROUTE: &str = "policy";
 pub const RULE: &str = "ops.alerts";
@@ -24,6 +41,15 @@ pub const RULE: &str = "ops.alerts";
 pub const DELAY_SECONDS: u64 = 4;
 /// Time to live of an approval that expires, and of a wait for a signal.
 pub const TTL_SECONDS: u32 = 15;
+/// A short `cleanup_timeout`.
+pub const CLEANUP_SECONDS: u64 = 45;
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Choices {
+    Key,
+    Action,
+}
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -31,6 +57,8 @@ pub struct Workflow {
     pub language: Language,
     /// Orquesta only, in seconds.
     pub timeout: Option<u64>,
+    /// Its `cleanup_timeout` is [`CLEANUP_SECONDS`] instead of an hour.
+    pub short_cleanup: bool,
     /// By name.
     pub tasks: BTreeMap<String, Task>,
 }
@@ -83,6 +111,8 @@ pub enum Job {
     Ask,
     Sleep,
     AwaitSignal,
+    /// Only in Orquesta, where the stand-in actions of the same workflow then get the URL.
+    AwaitCallback,
     Call(String),
 }
 
@@ -182,13 +212,25 @@ impl Task {
             Job::Wipe(_) => WIPE,
             Job::Approve(_) => APPROVE,
             Job::Ask => ASK,
-            Job::Sleep | Job::AwaitSignal => WAIT,
+            Job::Sleep | Job::AwaitSignal | Job::AwaitCallback => WAIT,
             Job::Call(workflow) => workflow,
         }
     }
 }
 
+impl Policy {
+    pub fn covers(&self, action: &str) -> bool {
+        self.action.strip_suffix('*').map_or(self.action == action, |prefix| action.starts_with(prefix))
+    }
+}
+
 impl Workflow {
+    /// Returns `true` if it has a main task, and no transition leaves its section.
+    pub fn is_valid(&self) -> bool {
+        let stays = |task: &Task| self.predecessors(task).all(|name| self.tasks[name].cleanup == task.cleanup);
+        self.tasks.values().any(|task| task.cleanup.is_none()) && self.tasks.values().all(stays)
+    }
+
     /// Returns the tasks that must have succeeded before this one runs.
     pub fn prerequisites(&self, name: &str) -> BTreeSet<&str> {
         if self.language == Language::Chain {

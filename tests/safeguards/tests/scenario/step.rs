@@ -3,12 +3,13 @@
 use model::BulkChange;
 use serde::{Deserialize, Serialize};
 
-use super::User;
+use super::{Pack, Part, Switch, User};
 
 /// `pick` selects among the executions to which the step applies, from the latest backwards and around again. If there
 /// are none, the step is skipped.
 #[serde_with::apply(
     User => #[serde(default)],
+    Pack => #[serde(default)],
     Way => #[serde(default)],
     usize => #[serde(default)],
     bool => #[serde(default)],
@@ -36,16 +37,22 @@ pub enum Step {
         /// Picks a second task.
         also: Option<usize>,
     },
+    /// Asks to continue a workflow that is unfinished, or from a task that it lacks.
+    RerunInvalid {
+        pick: usize,
+    },
     Control {
         user: User,
         pick: usize,
         change: Control,
     },
-    /// Changes all executions except those of the pack `db`.
+    /// Changes all top-level executions of the pack `ops`.
     Bulk {
         user: User,
         change: BulkChange,
     },
+    /// Cancels all executions of a pack's actions in bulk, including tasks.
+    CancelPack(Pack),
     /// Responds to an inquiry or an approval.
     Decide {
         user: User,
@@ -66,6 +73,10 @@ pub enum Step {
     /// Sends a signal, if the pack has a task that waits for one.
     Signal {
         user: User,
+    },
+    /// Posts to a callback URL that a stand-in action has received.
+    CallBack {
+        pick: usize,
     },
     /// Ends a stand-in action.
     Finish {
@@ -99,6 +110,22 @@ pub enum Step {
     Configure,
     /// Registers the pack `db` without that setting.
     RollBack,
+    Flip(Switch),
+    /// Gives a part its next value.
+    Update {
+        part: Part,
+        pack: Pack,
+    },
+    /// Deletes the history up to the end of an execution.
+    Purge {
+        pick: usize,
+    },
+    /// Restarts the node with an empty database of workflows.
+    LoseState,
+    /// That database is unavailable for a while, at the start of which all running actions succeed.
+    StateOutage,
+    /// The node is down for ten minutes.
+    Downtime,
     Wait(u64),
     /// After the next step, each of the node's tasks gets only so many turns before the step after it.
     Race {

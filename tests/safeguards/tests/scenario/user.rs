@@ -5,9 +5,9 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{APPROVE, ASK, SIGNAL, WAIT, WIPE, WORKFLOWS};
+use super::{APPROVE, ASK, LIST_HOSTS, POOL, Pack, RESTORE, SIGNAL, Scenario, Setup, Switch, WAIT, WIPE, WORKFLOWS};
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum User {
     #[default]
@@ -25,7 +25,7 @@ pub enum User {
     #[serde(rename = "stanley")]
     System,
     /// The users for whom rules run in a scenario with teams.
-    #[serde(rename = "team:ops")]
+    #[serde(rename = "team:ops", alias = "team:platform")]
     OpsTeam,
     #[serde(rename = "team:db")]
     DbTeam,
@@ -36,12 +36,23 @@ impl User {
     pub const ALL: [Self; 7] =
         [Self::Admin, Self::Author, Self::Operator, Self::Approver, Self::Outsider, Self::Observer, Self::System];
 
-    pub fn may_run(self, action: &str) -> bool {
+    /// Returns the pack of the user's team.
+    pub fn pack(self) -> Option<Pack> {
         match self {
+            Self::Author | Self::Operator | Self::OpsTeam => Some(Pack::Ops),
+            Self::Outsider | Self::DbTeam => Some(Pack::Db),
+            Self::Admin | Self::System | Self::Approver | Self::Observer => None,
+        }
+    }
+
+    pub fn may_run(self, scenario: &Scenario, setup: &Setup, action: &str) -> bool {
+        let is_offered = scenario.teams && scenario.offers && !setup.has(&Switch::OfferWithdrawn);
+        match self {
+            _ if setup.has(&Switch::Dismissed(self)) => false,
             Self::Admin | Self::System => true,
-            Self::Author | Self::OpsTeam => action != WIPE,
-            Self::Operator => WORKFLOWS.contains(&action),
-            Self::Outsider | Self::DbTeam => [WIPE, APPROVE, ASK, WAIT, SIGNAL].contains(&action),
+            Self::Operator if !scenario.teams => WORKFLOWS.contains(&action),
+            Self::Author | Self::Operator | Self::OpsTeam => is_offered || Pack::of(action) != Some(Pack::Db),
+            Self::Outsider | Self::DbTeam => [WIPE, RESTORE, APPROVE, ASK, WAIT, SIGNAL].contains(&action),
             Self::Approver | Self::Observer => false,
         }
     }
@@ -51,8 +62,9 @@ impl User {
         matches!(self, Self::Admin | Self::Author)
     }
 
-    /// With `has_teams`, membership replaces the roles of the author, the operator and the outsider.
-    pub fn rbac_definitions(has_teams: bool) -> Value {
+    /// With teams, membership replaces the roles of the author, the operator and the outsider.
+    pub fn rbac_definitions(scenario: &Scenario, setup: &Setup) -> Value {
+        let has_teams = scenario.teams;
         let on = |uid: &str, permissions: &[&str]| json!({"resource_uid": uid, "permission_types": permissions});
         let run =
             |action: &str| on(&format!("action:{}", action.replace('.', ":")), &["action_execute", "action_view"]);
@@ -79,14 +91,23 @@ impl User {
         });
         let role_of = |user| if user == Self::System { Self::Admin } else { user };
         let is_member = |user: &Self| has_teams && matches!(user, Self::Author | Self::Operator | Self::Outsider);
-        let assigned = Self::ALL.into_iter().filter(|user| !is_member(user));
+        let assigned = Self::ALL.into_iter().filter(|user| !is_member(user) && !setup.has(&Switch::Dismissed(*user)));
         let assignments = Vec::from_iter(assigned.map(|user| json!({"username": user, "roles": [role_of(user)]})));
+        let unless = |switch, entry: &str| Vec::from_iter((!setup.has(&switch)).then(|| entry.to_owned()));
+        let member = |user: Self| unless(Switch::Dismissed(user), &user.to_string());
+        let name = if setup.has(&Switch::TeamRenamed) { "platform" } else { "ops" };
+        let is_offered = Self::OpsTeam.may_run(scenario, setup, WIPE);
+        let offers = if is_offered { json!({WIPE: [name], RESTORE: [name]}) } else { json!({}) };
         let teams = json!([
             {
-                "name": "ops", "packs": ["ops"], "keys": ["ops.*"], "webhooks": ["alerts"], "uses": [SIGNAL],
-                "maintainers": [Self::Author], "operators": [Self::Operator],
+                "name": name, "packs": ["ops"], "webhooks": ["alerts"], "uses": [SIGNAL, LIST_HOSTS],
+                "keys": unless(Switch::KeysWithdrawn, "ops.*"), "pools": unless(Switch::PoolWithdrawn, POOL),
+                "maintainers": member(Self::Author), "operators": member(Self::Operator),
             },
-            {"name": "db", "packs": ["db"], "keys": ["db.*"], "uses": [SIGNAL], "maintainers": [Self::Outsider]},
+            {
+                "name": "db", "packs": ["db"], "keys": ["db.*"], "uses": [SIGNAL], "offers": offers,
+                "maintainers": [Self::Outsider],
+            },
         ]);
         let teams = has_teams.then_some(teams);
         json!({"roles": roles, "assignments": assignments, "mappings": [], "users": [], "teams": teams})

@@ -1,29 +1,173 @@
-//! Steps that change actions, policies and configurations.
+//! Steps that change packs, policies, settings, keys and teams. Each tells the model first, and then the node.
 
-use anyhow::{Result, ensure};
+use std::time::Duration;
+
+use anyhow::Result;
 use serde_json::json;
 
 use crate::checks::rights::answered;
-use crate::scenario::{Effect, Policy, SECRET, User, WORK, definition, files};
+use crate::scenario::{Choices, Effect, HOSTS_KEY, Pack, Part, Policy, RUNNER, Switch, User, WORK, definition, files};
 use crate::simulation::Simulation;
 
+/// Time for which the node remembers the choices that an action has listed.
+const CHOICES_TTL: Duration = Duration::from_secs(31);
+
+pub fn set_up(sim: &mut Simulation) -> Result<()> {
+    let scenario = sim.world.scenario;
+    register(sim, "site", &files::site(scenario, sim.world.setup()))?;
+    for pack in [Pack::Db, Pack::Ops] {
+        deploy(sim, pack)?;
+        put_config(sim, pack)?;
+        if scenario.teams {
+            put_token(sim, pack)?;
+        }
+    }
+    scenario.choices.map_or(Ok(()), |_| put_hosts(sim, false))
+}
+
+fn register(sim: &Simulation, pack: &str, files: &[files::File]) -> Result<()> {
+    sim.node.write(&format!("packs/{pack}"), files)?;
+    sim.administer("POST", "/packs/register", &json!({"packs": [pack]}))
+}
+
+/// Replaces a pack with the files of the current setup, which undoes edits.
+fn deploy(sim: &mut Simulation, pack: Pack) -> Result<()> {
+    sim.world.change(|setup| {
+        setup.edits += 1;
+        if pack == Pack::Ops {
+            setup.authors.clear();
+            setup.switches.remove(&Switch::Deleted);
+        }
+    });
+    let files = files::of_pack(pack, sim.world.scenario, sim.world.setup());
+    if sim.world.scenario.installed { sim.node.install(&files) } else { register(sim, &pack.to_string(), &files) }
+}
+
+fn put_config(sim: &Simulation, pack: Pack) -> Result<()> {
+    sim.administer("PUT", &format!("/configs/{pack}"), &files::config(pack, sim.world.setup()))
+}
+
+fn put_token(sim: &Simulation, pack: Pack) -> Result<()> {
+    let (name, value) = (format!("{pack}.token"), sim.world.setup().value(pack, Part::Key));
+    sim.administer("PUT", &format!("/keys/{name}"), &json!({"name": name, "value": value, "secret": true}))
+}
+
+fn put_hosts(sim: &Simulation, is_retired: bool) -> Result<()> {
+    let hosts = if is_retired { "web1" } else { "web0\nweb1" };
+    sim.administer("PUT", &format!("/keys/{HOSTS_KEY}"), &json!({"name": HOSTS_KEY, "value": hosts}))
+}
+
+fn put_action(sim: &mut Simulation, action: &str) -> Result<()> {
+    sim.world.change(|setup| setup.edits += 1);
+    let (scenario, setup) = (sim.world.scenario, sim.world.setup());
+    sim.administer("PUT", &format!("/actions/{}", setup.name_of(action)), &files::action(scenario, setup, action))
+}
+
+fn is_removed(sim: &Simulation, pack: Pack) -> bool {
+    sim.world.setup().has(&Switch::Removed(pack))
+}
+
+fn can_flip(sim: &Simulation, switch: &Switch) -> bool {
+    let (scenario, setup) = (sim.world.scenario, sim.world.setup());
+    switch.applies_to(scenario)
+        && match switch {
+            Switch::SecondEdition(pack) => !is_removed(sim, *pack),
+            Switch::Renamed | Switch::Internal | Switch::Deleted => !is_removed(sim, Pack::Ops),
+            Switch::Disabled(action) => setup.is_registered(action),
+            Switch::PolicyDisabled(index) => setup.is_registered(&scenario.policies[*index].action),
+            _ => true,
+        }
+}
+
+pub fn flip(sim: &mut Simulation, switch: &Switch) -> Result<bool> {
+    if !can_flip(sim, switch) {
+        return Ok(false);
+    }
+    let (scenario, is_on) = (sim.world.scenario, !sim.world.setup().has(switch));
+    sim.world.change(|setup| {
+        if !setup.switches.remove(switch) {
+            setup.switches.insert(switch.clone());
+        }
+    });
+    let setup = sim.world.setup();
+    match *switch {
+        Switch::Removed(pack) if is_on => {
+            sim.node.uninstall(pack.to_string())?;
+            sim.world.mutes.retain(|_, _| pack != Pack::Ops);
+        }
+        Switch::Removed(pack) => deploy(sim, pack).and_then(|()| put_config(sim, pack))?,
+        Switch::SecondEdition(pack) => deploy(sim, pack)?,
+        Switch::Deleted if is_on => {
+            sim.administer("DELETE", &format!("/actions/{}", setup.name_of(WORK)), &json!({}))?
+        }
+        Switch::Deleted | Switch::Renamed | Switch::Internal => deploy(sim, Pack::Ops)?,
+        Switch::Disabled(ref action) => put_action(sim, action)?,
+        Switch::RunnerDisabled => {
+            let path = format!("/runnertypes/{RUNNER}");
+            let mut runner = sim.get(User::Admin, &path)?.body;
+            runner["enabled"] = json!(!is_on);
+            sim.administer("PUT", &path, &runner)?;
+        }
+        Switch::PolicyDisabled(index) => {
+            let (reference, body) = files::policy_at(scenario, setup, index);
+            sim.administer("PUT", &format!("/policies/{reference}"), &body)?;
+        }
+        Switch::HostRetired => {
+            put_hosts(sim, is_on)?;
+            if scenario.choices == Some(Choices::Action) {
+                sim.world.choices_known_from = sim.world.now.saturating_add(CHOICES_TTL);
+            }
+        }
+        Switch::OfferWithdrawn
+        | Switch::Dismissed(_)
+        | Switch::TeamRenamed
+        | Switch::KeysWithdrawn
+        | Switch::PoolWithdrawn => {
+            sim.administer("PUT", "/rbac/definitions", &User::rbac_definitions(scenario, setup))?;
+        }
+    }
+    Ok(true)
+}
+
+pub fn update(sim: &mut Simulation, pack: Pack, part: Part) -> Result<bool> {
+    if is_removed(sim, pack) || (part == Part::Key && !sim.world.scenario.teams) {
+        return Ok(false);
+    }
+    sim.world.change(|setup| {
+        *setup.numbers.entry((pack, part)).or_default() += 1;
+        setup.edits += u64::from(part == Part::Setting);
+    });
+    match part {
+        Part::Script => deploy(sim, pack)?,
+        Part::Setting | Part::Passphrase => put_config(sim, pack)?,
+        Part::Key => put_token(sim, pack)?,
+    }
+    Ok(true)
+}
+
 pub fn save(sim: &mut Simulation, user: User, action: &str) -> Result<bool> {
-    let Some(workflow) = sim.world.scenario.workflows.get(action) else { return Ok(false) };
-    let mut body = files::workflow_action(action, workflow);
-    let content = format!("# Saved by {user}\n{}", definition(action, workflow));
+    let (scenario, setup) = (sim.world.scenario, sim.world.setup());
+    if !scenario.workflows.contains_key(action) {
+        return Ok(false);
+    }
+    let mut body = files::action(scenario, setup, action);
+    let content = format!("# Saved by {user}\n{}", definition(scenario, setup, action));
     body["data_files"] = json!([{"file_path": body["entry_point"], "content": content}]);
-    if answered(&sim.send(user, "PUT", &format!("/actions/{action}"), &body)?, user.may_write())? {
-        sim.world.authors.insert(action.to_owned(), user);
+    if answered(&sim.send(user, "PUT", &format!("/actions/{action}"), &body)?, sim.world.may_write(user))? {
+        sim.world.change(|setup| {
+            setup.authors.insert(action.to_owned(), user);
+            setup.edits += 1;
+        });
     }
     Ok(true)
 }
 
 pub fn redefine(sim: &mut Simulation) -> Result<bool> {
-    sim.world.version += 1;
-    let body = files::stand_in_action(sim.world.scenario, WORK, sim.world.version);
-    let answer = sim.send(User::Admin, "PUT", &format!("/actions/{WORK}"), &body)?;
-    ensure!(answer.is_accepted(), "can't change {WORK}: {}", answer.text);
-    Ok(true)
+    if !sim.world.setup().is_registered(WORK) {
+        return Ok(false);
+    }
+    sim.world.change(|setup| setup.version += 1);
+    put_action(sim, WORK).map(|()| true)
 }
 
 pub fn block(sim: &mut Simulation, action: &str) -> Result<bool> {
@@ -32,16 +176,15 @@ pub fn block(sim: &mut Simulation, action: &str) -> Result<bool> {
     Ok(true)
 }
 
-pub fn configure(sim: &mut Simulation) -> Result<bool> {
-    sim.node.write(&files::config_schema(true))?;
-    sim.register(&["db"])?;
-    let answer = sim.send(User::Admin, "PUT", "/configs/db", &json!({"url": "db1", "password": SECRET}))?;
-    ensure!(answer.is_accepted(), "can't configure db: {}", answer.text);
-    Ok(true)
-}
-
-pub fn roll_back(sim: &mut Simulation) -> Result<bool> {
-    sim.node.write(&files::config_schema(false))?;
-    sim.register(&["db"])?;
+/// Deploys `db` with or without the setting `password`, whose value stays in either case.
+pub fn declare_password(sim: &mut Simulation, has_password: bool) -> Result<bool> {
+    if is_removed(sim, Pack::Db) {
+        return Ok(false);
+    }
+    sim.world.change(|setup| setup.has_password = has_password);
+    deploy(sim, Pack::Db)?;
+    if has_password {
+        put_config(sim, Pack::Db)?;
+    }
     Ok(true)
 }

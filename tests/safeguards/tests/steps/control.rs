@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use model::{BulkChange, Status};
 use serde_json::{Value, json};
 
 use crate::checks::require;
-use crate::checks::rights::{answered, may_control};
-use crate::scenario::{APPROVE, Control, User, WIPE};
+use crate::checks::rights::{self, answered, may_control};
+use crate::scenario::{APPROVE, Control, Pack, User};
 use crate::simulation::Simulation;
 use crate::world::{Work, World};
 
@@ -29,15 +29,16 @@ pub fn one(sim: &mut Simulation, user: User, pick: usize, change: Control) -> Re
 /// Returns `true` if the change was accepted.
 pub fn request(sim: &mut Simulation, user: User, index: usize, change: Control) -> Result<bool> {
     let work = &sim.world.executions[index];
-    let (path, is_permitted) = (format!("/executions/{}", work.id), may_control(&sim.world, user, work));
+    let path = format!("/executions/{}", work.id);
     let answer = match change {
         Control::Pause => sim.send(user, "PUT", &path, &json!({"status": Status::Pausing}))?,
         Control::Resume => sim.send(user, "PUT", &path, &json!({"status": Status::Resuming}))?,
         Control::ForceCancel => sim.send(user, "PUT", &path, &json!({"status": Status::Canceled, "force": true}))?,
         Control::Cancel => sim.send(user, "DELETE", &path, &Value::Null)?,
     };
-    let is_accepted = answered(&answer, is_permitted)?;
+    let is_accepted = rights::on_control(&sim.world, user, &sim.world.executions[index], change, &answer)?;
     if is_accepted {
+        sim.world.executions[index].forced_by.extend((change == Control::ForceCancel).then_some(user));
         note(&mut sim.world, index, change);
     }
     Ok(is_accepted)
@@ -46,7 +47,7 @@ pub fn request(sim: &mut Simulation, user: User, index: usize, change: Control) 
 pub fn set_status(sim: &mut Simulation, user: User, pick: usize, fail: bool) -> Result<bool> {
     let applies = |work: &Work| work.has_started && work.is_unfinished() && !work.action_is_workflow;
     let Some(work) = sim.world.pick(pick, applies) else { return Ok(false) };
-    let is_permitted = work.action != APPROVE && may_control(&sim.world, user, work);
+    let is_permitted = work.action != APPROVE && may_control(&sim.world, user, work) && !sim.world.is_guest(user, work);
     let (path, status) = (format!("/executions/{}", work.id), if fail { Status::Failed } else { Status::Succeeded });
     answered(&sim.send(user, "PUT", &path, &json!({"status": status}))?, is_permitted)?;
     Ok(true)
@@ -63,11 +64,7 @@ pub fn override_window(sim: &mut Simulation, user: User, pick: usize) -> Result<
 fn note(world: &mut World, index: usize, change: Control) {
     let work = &world.executions[index];
     match change {
-        Control::Cancel => world.executions[index].is_canceled = true,
-        Control::ForceCancel => {
-            world.executions[index].is_canceled = true;
-            world.executions[index].is_forced = true;
-        }
+        Control::Cancel | Control::ForceCancel => world.executions[index].is_canceled = true,
         Control::Pause => {
             world.executions[index].is_paused = true;
             world.executions[index].may_be_paused = true;
@@ -83,11 +80,11 @@ fn note(world: &mut World, index: usize, change: Control) {
 }
 
 pub fn bulk(sim: &mut Simulation, user: User, change: BulkChange) -> Result<bool> {
-    let body = json!({"change": change, "match": {"not.action": "db.*", "parent": "null"}});
+    let body = json!({"change": change, "match": {"action": "ops.*", "parent": "null"}});
     let answer = sim.send(user, "POST", "/executions/bulk", &body)?;
     let Some(id) = answer.body["id"].as_str() else { return Ok(true) };
     let is_selected =
-        |work: &&Work| work.parent.is_none() && work.action != WIPE && sim.world.may_run(user, &work.action);
+        |work: &&Work| work.parent.is_none() && work.pack() == Some(Pack::Ops) && sim.world.may_run(user, &work.action);
     let selected: Vec<usize> = sim.world.all().filter(is_selected).map(|work| work.index).collect();
     // The change takes effect at some time before the operation ends: it permits from now on, and forbids from then on.
     for &index in &selected {
@@ -108,6 +105,17 @@ pub fn bulk(sim: &mut Simulation, user: User, change: BulkChange) -> Result<bool
         }
     }
     Ok(true)
+}
+
+pub fn cancel_pack(sim: &mut Simulation, pack: Pack) -> Result<bool> {
+    let is_selected = |work: &Work| work.pack() == Some(pack) && work.is_unfinished();
+    if !sim.world.all().any(is_selected) {
+        return Ok(false);
+    }
+    sim.world.executions.iter_mut().for_each(|work| work.may_be_canceled |= is_selected(work));
+    let body = json!({"change": BulkChange::Cancel, "match": {"action": format!("{pack}.*")}});
+    let answer = sim.send(User::Admin, "POST", "/executions/bulk", &body)?;
+    wait_for(sim, User::Admin, answer.body["id"].as_str().context("the bulk change has no id")?).map(|_| true)
 }
 
 fn wait_for(sim: &mut Simulation, user: User, operation: &str) -> Result<Value> {

@@ -13,7 +13,9 @@ use crate::world::{FiringAlert, Mute};
 
 pub fn notify(sim: &mut Simulation, alerts: &[Alert]) -> Result<bool> {
     let world = &mut sim.world;
-    let Some(rule) = &world.scenario.rule else { return Ok(false) };
+    let Some(rule) = world.scenario.rule.as_ref().filter(|_| world.setup().is_registered(RULE)) else {
+        return Ok(false);
+    };
     let mut elements = Vec::new();
     for alert in alerts {
         let host = host_name(alert.host);

@@ -5,11 +5,13 @@ mod control;
 mod events;
 mod progress;
 mod start;
+mod storage;
 
 use std::time::Duration;
 
 use anyhow::Result;
 
+pub use self::content::set_up;
 use crate::scenario::Step;
 use crate::simulation::Simulation;
 pub use progress::wind_down;
@@ -31,13 +33,16 @@ pub fn take(sim: &mut Simulation, step: &Step) -> Result<bool> {
         Step::RerunTask { user, pick, only_failed, edit, also } => {
             start::rerun_task(sim, user, pick, only_failed, edit, also)?
         }
+        Step::RerunInvalid { pick } => start::rerun_invalid(sim, pick)?,
         Step::Control { user, pick, change } => control::one(sim, user, pick, change)?,
         Step::Bulk { user, change } => control::bulk(sim, user, change)?,
+        Step::CancelPack(pack) => control::cancel_pack(sim, pack)?,
         Step::Decide { user, pick, reject } => progress::decide(sim, user, pick, reject)?,
         Step::Finish { pick, fail } => progress::finish(sim, pick, fail)?,
         Step::SetStatus { user, pick, fail } => control::set_status(sim, user, pick, fail)?,
         Step::OverrideWindow { user, pick } => control::override_window(sim, user, pick)?,
         Step::Signal { user } => progress::signal(sim, user)?,
+        Step::CallBack { pick } => progress::call_back(sim, pick)?,
         Step::Drain => progress::drain(sim)?,
         Step::Notify(ref alerts) => events::notify(sim, alerts)?,
         Step::Mute { user, host, seconds } => events::mute(sim, user, host, seconds)?,
@@ -45,8 +50,14 @@ pub fn take(sim: &mut Simulation, step: &Step) -> Result<bool> {
         Step::Save { user, ref action } => content::save(sim, user, action)?,
         Step::Redefine => content::redefine(sim)?,
         Step::Block { ref action } => content::block(sim, action)?,
-        Step::Configure => content::configure(sim)?,
-        Step::RollBack => content::roll_back(sim)?,
+        Step::Configure => content::declare_password(sim, true)?,
+        Step::RollBack => content::declare_password(sim, false)?,
+        Step::Flip(ref switch) => content::flip(sim, switch)?,
+        Step::Update { part, pack } => content::update(sim, pack, part)?,
+        Step::Purge { pick } => storage::purge(sim, pick)?,
+        Step::LoseState => storage::lose_state(sim)?,
+        Step::StateOutage => storage::state_outage(sim)?,
+        Step::Downtime => storage::downtime(sim)?,
         Step::Wait(seconds) => sim.pass(Duration::from_secs(seconds)).map(|()| true)?,
         Step::Restart => sim.node.restart().map(|()| true)?,
         Step::Race { turns } => {

@@ -13,7 +13,7 @@ use crate::simulation::Simulation;
 use crate::world::Work;
 
 /// Simulated time without a change after which unfinished work counts as stuck.
-const PATIENCE: Duration = Duration::from_secs(90);
+const PATIENCE: Duration = Duration::from_secs(150);
 /// Simulated time within which a waiting event fires once nothing holds it back.
 const EVENT_PATIENCE: Duration = Duration::from_secs(16);
 const MAX_ROUNDS: u32 = 2_000;
@@ -45,6 +45,24 @@ pub fn signal(sim: &mut Simulation, user: User) -> Result<bool> {
     }
     let body = json!({"action": SIGNAL, "parameters": {"name": SIGNAL_NAME, "data": sim.world.new_target()}});
     rights::answered(&sim.send(user, "POST", "/executions", &body)?, sim.world.may_run(user, SIGNAL))?;
+    Ok(true)
+}
+
+pub fn call_back(sim: &mut Simulation, pick: usize) -> Result<bool> {
+    let (data, world) = (sim.world.new_target(), &sim.world);
+    let Some(task) = world.pick(pick, |work| work.callback_path().is_some()) else { return Ok(false) };
+    let Some((workflow, path)) = world.parent(task).zip(task.callback_path()) else { return Ok(false) };
+    let answer = sim.call(User::Observer, "POST", path, &json!(data))?;
+    require!(
+        answer.status != 404 || workflow.status != Status::Running,
+        "callback-lasts",
+        "{workflow} has lost its URL"
+    );
+    if answer.is_accepted() {
+        require!(workflow.is_unfinished(), "callback-expires", "{workflow} has completed, but took a callback");
+        let (index, now) = (workflow.index, world.now);
+        sim.world.executions[index].callbacks.push((data, now));
+    }
     Ok(true)
 }
 

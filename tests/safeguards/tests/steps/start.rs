@@ -4,23 +4,37 @@ use anyhow::Result;
 use serde_json::json;
 
 use super::host_name;
+use crate::checks::require;
 use crate::checks::rights::answered;
-use crate::scenario::{APPROVE, Edit, SECRET, User, Way, definition};
+use crate::scenario::{APPROVE, Edit, SECRET, Switch, User, WORK, WORKFLOWS, Way, definition};
 use crate::simulation::Simulation;
 use crate::world::{Work, World};
 
 pub fn run(sim: &mut Simulation, user: User, action: &str, host: usize, way: Way) -> Result<bool> {
     let (target, host) = (sim.world.new_target(), host_name(host));
-    let mut body = json!({"action": action, "parameters": {"target": target, "host": host, "token": SECRET}});
+    let (scenario, name) = (sim.world.scenario, sim.world.setup().name_of(action));
+    // The error for a command that matches no alias quotes it, with its secret.
+    let setup = sim.world.setup();
+    let has_alias = setup.is_registered(action) && !(action == WORK && setup.has(&Switch::Internal));
+    if !scenario.has_action(action) || (way == Way::Alias && !has_alias) {
+        return Ok(false);
+    }
+    let mut body = json!({"action": name, "parameters": {"target": target, "host": host, "token": SECRET}});
     let mut is_permitted = sim.world.may_run(user, action);
-    let path = match (way, sim.world.scenario.workflows.get(action)) {
-        (Way::Alias, _) => {
-            let command = format!("run {action} {target} on {host} with {SECRET}");
+    if scenario.takes_file(action) && way != Way::Alias {
+        let upload = sim.call(user, "POST", &format!("/files?name=report.json&action={name}"), &json!(target))?;
+        if answered(&upload, is_permitted)? {
+            body["parameters"]["report"] = upload.body;
+        }
+    }
+    let path = match way {
+        Way::Alias => {
+            let command = format!("run {name} {target} on {host} with {SECRET}");
             body = json!({"command": command, "source_channel": "ops", "user": user});
             "/aliasexecution/match_and_execute"
         }
-        (Way::Draft, Some(workflow)) => {
-            body["definition"] = json!(definition(action, workflow));
+        Way::Draft if WORKFLOWS.contains(&action) => {
+            body["definition"] = json!(definition(scenario, sim.world.setup(), action));
             sim.world.drafts.insert((action.to_owned(), target), user);
             is_permitted &= user.may_write();
             "/workflows/try"
@@ -67,7 +81,8 @@ pub fn rerun_task(
     };
     let second = also.and_then(|pick| world.pick(pick, is_other));
     let tasks: Vec<String> = [work].into_iter().chain(second).map(|work| task_path(world, work)).collect();
-    let (path, is_permitted) = (format!("/executions/{}/re_run", root.id), sim.world.may_run(user, &root.action));
+    let (path, is_permitted) =
+        (format!("/executions/{}/re_run", root.id), world.may_run(user, &root.action) && !world.is_guest(user, root));
     let mut body = json!({"tasks": tasks});
     if !only_failed {
         body["reset"] = json!(tasks);
@@ -82,6 +97,23 @@ pub fn rerun_task(
         None => {}
     }
     answered(&sim.send(user, "POST", &path, &body)?, is_permitted)?;
+    Ok(true)
+}
+
+pub fn rerun_invalid(sim: &mut Simulation, pick: usize) -> Result<bool> {
+    let applies = |work: &Work| work.parent.is_none() && work.action_is_workflow && work.has_started;
+    let Some(work) = sim.world.pick(pick, applies) else { return Ok(false) };
+    let (id, task) = (work.id, if work.is_unfinished() { "a" } else { "mistyped" });
+    let reruns =
+        |world: &World| world.all().filter(|work| work.continues() == Some(id) && work.retry_count() == 0).count();
+    let before = reruns(&sim.world);
+    let answer = sim.send(User::Admin, "POST", &format!("/executions/{id}/re_run"), &json!({"tasks": [task]}))?;
+    sim.settle()?;
+    require!(
+        !answer.is_accepted() && reruns(&sim.world) == before,
+        "invalid-rerun-refused",
+        "a re-run from {task} has left an execution"
+    );
     Ok(true)
 }
 

@@ -1,16 +1,17 @@
 //! The model: what users have asked for, and what the node has done. It doesn't predict what runs next; the checks use it
 //! to decide whether what did run was allowed.
 
+mod admission;
 mod record;
 mod work;
 
 use std::collections::BTreeMap;
 use std::iter::successors;
 
-use model::{Id, Timestamp};
+use model::{Id, Status, Timestamp};
 
 use crate::node::START;
-use crate::scenario::{Approval, Cleanup, Effect, Job, Scenario, Task, User};
+use crate::scenario::{Approval, Cleanup, Effect, Job, Pack, Scenario, Setup, Switch, Task, User, WORK};
 pub use record::Change;
 pub use work::Work;
 
@@ -25,10 +26,10 @@ pub struct World<'a> {
     pub editors: BTreeMap<String, User>,
     /// The users who tried drafts, by workflow and target.
     pub drafts: BTreeMap<(String, String), User>,
-    /// The users who last saved workflows, by workflow.
-    pub authors: BTreeMap<String, User>,
-    /// Version of the definition of `ops.work`.
-    pub version: u64,
+    /// All that there have been, the current one last.
+    setups: Vec<Setup>,
+    /// Until then, the node may still use the former choices.
+    pub choices_known_from: Timestamp,
     pub alerts: Vec<FiringAlert>,
     /// By host; `None` stands for all.
     pub mutes: BTreeMap<Option<String>, Mute>,
@@ -59,8 +60,8 @@ impl<'a> World<'a> {
             executions: Vec::new(),
             editors: BTreeMap::new(),
             drafts: BTreeMap::new(),
-            authors: BTreeMap::new(),
-            version: 0,
+            setups: vec![Setup::new(scenario)],
+            choices_known_from: START,
             alerts: Vec::new(),
             mutes: BTreeMap::new(),
             targets: 0,
@@ -73,13 +74,28 @@ impl<'a> World<'a> {
         format!("target{:03}", self.targets)
     }
 
+    pub fn advance(&mut self, now: Timestamp) {
+        let elapsed = now.saturating_duration_since(std::mem::replace(&mut self.now, now));
+        for work in self.executions.iter_mut().filter(|work| !(work.is_paused && work.status == Status::Paused)) {
+            work.cleanup_time = work.cleanup_time.map(|time| time + elapsed);
+        }
+    }
+
     pub fn may_run(&self, user: User, action: &str) -> bool {
-        let is_member = self.scenario.teams && user == User::Operator;
-        user.may_run(action) || (is_member && User::OpsTeam.may_run(action))
+        user.may_run(self.scenario, self.setup(), action)
+    }
+
+    /// Like [`Self::may_run`], but ignores that rights were withdrawn.
+    pub fn could_run(&self, user: User, action: &str) -> bool {
+        user.may_run(self.scenario, &Setup::default(), action)
+    }
+
+    pub fn may_write(&self, user: User) -> bool {
+        user.may_write() && !self.setup().has(&Switch::Dismissed(user))
     }
 
     pub fn may_mute(&self, user: User) -> bool {
-        user.may_write() || (self.scenario.teams && user == User::Operator)
+        self.may_write(user) || (self.scenario.teams && self.may_run(user, WORK))
     }
 
     pub fn all(&self) -> std::slice::Iter<'_, Work> {
@@ -99,6 +115,40 @@ impl<'a> World<'a> {
 
     pub fn parent(&self, work: &Work) -> Option<&Work> {
         self.find(work.parent?)
+    }
+
+    pub fn children<'s>(&'s self, work: &'s Work) -> impl Iterator<Item = &'s Work> {
+        self.all().filter(|child| child.parent == Some(work.id))
+    }
+
+    /// Returns the execution and all below it.
+    pub fn downwards<'s>(&'s self, work: &'s Work) -> impl Iterator<Item = &'s Work> {
+        self.all().filter(|other| self.is_within(other, work))
+    }
+
+    /// Returns the outermost execution of an action of `db` that contains this one.
+    pub fn run_of_db<'s>(&'s self, work: &'s Work) -> Option<&'s Work> {
+        self.upwards(work).filter(|above| above.pack() == Some(Pack::Db)).last()
+    }
+
+    /// Returns `true` if the user is only a caller of the team to whose run the execution belongs.
+    pub fn is_guest(&self, user: User, work: &Work) -> bool {
+        self.scenario.teams && user.pack() == Some(Pack::Ops) && self.run_of_db(work).is_some()
+    }
+
+    /// Returns `true` if a forced cancellation reaches the execution. That of a caller stops at another team's run.
+    pub fn is_forced(&self, work: &Work) -> bool {
+        self.upwards(work).flat_map(|above| &above.forced_by).any(|user| !self.is_guest(*user, work))
+    }
+
+    /// Like [`Self::is_forced`], but forcing a nested workflow may also force those around it, within the user's rights.
+    pub fn may_be_forced(&self, work: &Work) -> bool {
+        let mut users = self.downwards(self.root(work)).flat_map(|other| &other.forced_by);
+        users.any(|user| !self.is_guest(*user, work) && (*user != User::Outsider || self.run_of_db(work).is_some()))
+    }
+
+    pub fn is_in_cleanup(&self, work: &Work) -> bool {
+        self.upwards(work).any(|above| self.cleanup_of(above).is_some())
     }
 
     /// Returns the execution and the workflows above it, the nearest first.
@@ -147,12 +197,14 @@ impl<'a> World<'a> {
         prerequisites.filter(|(_, route)| self.approval(route).is_some())
     }
 
-    pub fn alert_of(&self, work: &Work) -> Option<&FiringAlert> {
-        self.alerts.iter().find(|alert| work.belongs_to_rule() && alert.target == work.target)
+    /// Returns `true` for an approval that is neither a task nor the first one of a policy.
+    pub fn asks_again(&self, approval: &Work) -> bool {
+        let mut of_policy = self.all().filter(|other| other.parent == approval.parent && other.is_policy_approval());
+        approval.is_added_approval() && of_policy.next().is_none_or(|first| first.id != approval.id)
     }
 
-    pub fn effects_on<'s>(&'s self, work: &'s Work) -> impl Iterator<Item = Effect> {
-        self.scenario.policies.iter().filter(|policy| policy.action == work.action).map(|policy| policy.effect)
+    pub fn alert_of(&self, work: &Work) -> Option<&FiringAlert> {
+        self.alerts.iter().find(|alert| work.belongs_to_rule() && alert.target == work.target)
     }
 
     pub fn is_window_closed(&self, work: &Work) -> bool {

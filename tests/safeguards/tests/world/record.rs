@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{Work, World};
 use crate::node::Entry;
-use crate::scenario::User;
+use crate::scenario::{Pack, RENAMED_WORK, Switch, User, WORK};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Change {
@@ -21,15 +21,15 @@ pub enum Change {
 impl World<'_> {
     /// Returns the index of the entry's execution, and what has happened to it.
     pub fn record(&mut self, at: Timestamp, entry: &Entry) -> Result<(usize, Vec<Change>)> {
-        self.now = at;
+        self.advance(at);
         self.last_change = at;
         let execution = match entry {
             Entry::Stored(execution) => execution,
-            Entry::Ran { id, target, version, principal } => {
+            Entry::Ran { id, input } => {
                 let index = self.find(*id).context("an action ran without an execution")?.index;
                 let work = &mut self.executions[index];
-                (work.target, work.version) = (target.clone(), *version);
-                work.principal.clone_from(principal);
+                (work.target, work.version) = (input.target.clone(), input.version);
+                work.input = Some(input.clone());
                 work.times_run += 1;
                 return Ok((index, vec![Change::Ran]));
             }
@@ -57,8 +57,14 @@ impl World<'_> {
         let drafter = self.drafts.get(&(work.action.clone(), work.target.clone()));
         match work.continues().and_then(|id| self.find(id)) {
             Some(original) => original.author,
-            None if self.scenario.teams => Some(User::OpsTeam),
-            None => drafter.or(self.authors.get(&work.action)).copied(),
+            None if self.scenario.teams => work.pack().map(Pack::team),
+            None => {
+                // Inside a workflow, it may have the files of any revision since the first request.
+                let author = self.setup().authors.get(&work.action);
+                let is_certain = !self.scenario.installed
+                    || self.setups_of(work).all(|setup| setup.authors.get(&work.action) == author);
+                drafter.or(author.filter(|_| is_certain)).copied()
+            }
         }
     }
 
@@ -66,19 +72,25 @@ impl World<'_> {
         let index = self.executions.len();
         let mut work = Work {
             stored: execution.clone(),
+            action: execution.action.replace(RENAMED_WORK, WORK),
+            setup: self.setups.len() - 1,
             index,
             label: format!("#{}", self.all().filter(|work| work.parent.is_none()).count()),
             requester: serde_json::from_value(json!(execution.user())).context("an execution has no known user")?,
             target: String::new(),
-            version: self.version,
+            version: self.setup().version,
             author: None,
             shown: String::new(),
-            principal: String::new(),
+            input: None,
+            callbacks: Vec::new(),
+            cleanup_time: None,
+            is_lost: false,
+            may_be_purged: false,
             has_started: false,
             times_run: 0,
             is_paused: false,
             is_canceled: false,
-            is_forced: false,
+            forced_by: Vec::new(),
             may_be_paused: false,
             may_be_canceled: false,
             overrides_window: false,
@@ -90,6 +102,9 @@ impl World<'_> {
             work.label = format!("{}/{task}{}", parent.label, item.map(|item| format!("[{item}]")).unwrap_or_default());
         }
         work.author = self.author_of(&work);
+        if let Some(workflow) = self.cleanup_of(&work).and(self.parent(&work)).map(|workflow| workflow.index) {
+            self.executions[workflow].cleanup_time.get_or_insert_default();
+        }
         self.executions.push(work);
         Ok(index)
     }
@@ -114,6 +129,20 @@ impl World<'_> {
             ("ran as a team", self.scenario.teams),
             ("ran as a team after an approval", self.scenario.teams && is_gated),
             ("ran for a team's rule", root.requester == User::OpsTeam),
+            ("ran with a file", work.input.as_ref().is_some_and(|input| input.report.is_some())),
+            ("ran with choices", self.scenario.choices.is_some() && work.action == WORK),
+            ("ran in a pool", !work.pool.is_default()),
+            ("ran in edition 2", work.pack().is_some_and(|pack| self.setup().has(&Switch::SecondEdition(pack)))),
+            ("ran as an internal action", work.action == WORK && self.setup().has(&Switch::Internal)),
+            ("ran after a callback", self.parent(work).is_some_and(|workflow| !workflow.callbacks.is_empty())),
+            ("ran after a change during its wait", work.setup + 1 < self.setups.len()),
+            ("ran under its former name", work.stored.action != self.setup().name_of(&work.action)),
+            ("ran after a second approval", self.children(root).any(|child| self.asks_again(child))),
+            ("ran for another team's workflow", self.scenario.teams && work.pack() != root.pack()),
+            (
+                "ran as a later task of a cleanup",
+                self.task_of(work).is_some_and(|task| task.cleanup.is_some() && !task.after.is_empty()),
+            ),
             ("ran nested", work.depth > 1),
             ("ran in Mistral", server.mistral.is_present()),
             ("ran in a chain", server.chain.is_present()),

@@ -2,15 +2,21 @@
 
 use std::fmt;
 use std::ops::Deref;
+use std::time::Duration;
 
 use model::{Execution, Id, Status, Timestamp};
 use serde_json::Value;
 
-use crate::scenario::{POLICY_ROUTE, User};
+use crate::node::Input;
+use crate::scenario::{APPROVE, POLICY_ROUTE, Pack, User};
 
 pub struct Work {
     /// As of its latest status.
     pub stored: Execution,
+    /// The first name of its action, which hides the stored one.
+    pub action: String,
+    /// Position of the setup under which it was requested.
+    pub setup: usize,
     /// Position in the order of requests.
     pub index: usize,
     /// The same in each replay, unlike the id: `#2/b[1]` is the second item of a task of the third top-level execution.
@@ -24,16 +30,23 @@ pub struct Work {
     pub author: Option<User>,
     /// For an inquiry: what the API showed before the response.
     pub shown: String,
-    /// For a stand-in action that has run: the user of its token.
-    pub principal: String,
+    /// For a stand-in action that has run.
+    pub input: Option<Box<Input>>,
+    /// For a workflow: the data of the callbacks that it has accepted, and their times.
+    pub callbacks: Vec<(String, Timestamp)>,
+    /// For a workflow: the time since its cleanup began, without pauses and downtime.
+    pub cleanup_time: Option<Duration>,
+    /// For a workflow: its state was deleted.
+    pub is_lost: bool,
+    pub may_be_purged: bool,
     pub has_started: bool,
     pub times_run: u32,
     /// A user has paused it.
     pub is_paused: bool,
     /// A user has canceled it.
     pub is_canceled: bool,
-    /// A user has forced its cancellation.
-    pub is_forced: bool,
+    /// The users who have forced its cancellation.
+    pub forced_by: Vec<User>,
     /// A user has asked to pause it at some time, with or without effect.
     pub may_be_paused: bool,
     /// A bulk cancellation has selected it.
@@ -57,8 +70,18 @@ impl Work {
         self.parameters.get(name).and_then(Value::as_str).unwrap_or_default()
     }
 
+    pub fn pack(&self) -> Option<Pack> {
+        Pack::of(&self.action)
+    }
+
     pub fn host(&self) -> &str {
         self.parameter("host")
+    }
+
+    /// Returns the path of the callback URL that a stand-in action has received.
+    pub fn callback_path(&self) -> Option<&str> {
+        let url = self.input.as_ref()?.callback.as_ref()?;
+        Some(&url[url.find("/callbacks/")?..])
     }
 
     pub fn requested_at(&self) -> Timestamp {
@@ -67,6 +90,11 @@ impl Work {
 
     pub fn is_unfinished(&self) -> bool {
         !self.status.is_completed()
+    }
+
+    /// Returns `true` for an approval that a policy, a re-run or a change has put in front of its parent.
+    pub fn is_added_approval(&self) -> bool {
+        self.action == APPROVE && self.task().is_none()
     }
 
     pub fn is_policy_approval(&self) -> bool {
@@ -98,6 +126,11 @@ impl Work {
         link.tasks.get().filter(|tasks| !tasks.is_empty()).and(link.original.get().copied())
     }
 
+    /// Returns the liveaction that this retry by a policy repeats.
+    pub fn retried(&self) -> Option<Id> {
+        self.context.server.policies.get()?.retry.get()?.retried_liveaction_id.get().copied()
+    }
+
     /// Returns the number of a policy's retry; 0 for other executions.
     pub fn retry_count(&self) -> u64 {
         let policies = self.context.server.policies.get();
@@ -116,6 +149,6 @@ impl Work {
 
 impl fmt::Display for Work {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({})", self.label, self.action)
+        write!(f, "{} ({})", self.label, self.stored.action)
     }
 }

@@ -1,0 +1,53 @@
+//! Waiting work starts only if it would still be admitted. Otherwise it ends with a reason.
+
+use anyhow::Result;
+use model::{ResultValue, Status};
+
+use super::require;
+use crate::scenario::Switch;
+use crate::world::{Work, World};
+
+pub fn on_start(world: &World, work: &Work) -> Result<()> {
+    for above in world.upwards(work).skip(1) {
+        require!(above.is_unfinished() || world.is_racing, "workflow-alive", "{work} started after {above} had ended");
+    }
+    if work.action_is_workflow { require_admitted(world, work) } else { Ok(()) }
+}
+
+pub fn on_run(world: &World, work: &Work) -> Result<()> {
+    let root = world.root(work);
+    if let Some(report) = work.input.as_ref().and_then(|input| input.report.as_ref()) {
+        let is_own = report.contains(&root.target) || world.editors.contains_key(&root.target);
+        require!(is_own, "file-unchanged", "{work} got the file for {report}");
+    }
+    require_admitted(world, work)
+}
+
+fn require_admitted(world: &World, work: &Work) -> Result<()> {
+    let is_binding = |switch: &&Switch| match switch {
+        Switch::HostRetired if world.now < world.choices_known_from => false,
+        // Nothing links a renamed action to its successor.
+        Switch::Disabled(_) | Switch::Deleted => world.setup().name_of(&work.action) == work.stored.action,
+        // These must not leave a change half-done.
+        Switch::HostRetired
+        | Switch::Removed(_)
+        | Switch::Dismissed(_)
+        | Switch::OfferWithdrawn
+        | Switch::PoolWithdrawn => !world.is_in_cleanup(work),
+        _ => true,
+    };
+    let refusals = Vec::from_iter(world.refusals_of(world.setup(), work).filter(is_binding));
+    require!(refusals.is_empty(), "still-admitted", "{work} started despite {refusals:?}");
+    Ok(())
+}
+
+pub fn on_completion(world: &World, work: &Work) -> Result<()> {
+    if work.has_started || work.status != Status::Failed || work.pack().is_none() {
+        return Ok(());
+    }
+    let has_reason = matches!(&work.result, Some(ResultValue::Inline(result)) if result["error"].is_string());
+    require!(has_reason, "refusal-explained", "{work} failed without a reason");
+    let is_orphan = world.upwards(work).any(|above| above.is_lost || world.may_be_refused(above));
+    require!(world.lacks_approval(work) || is_orphan, "refused-for-a-reason", "{work} would still be admitted");
+    Ok(())
+}

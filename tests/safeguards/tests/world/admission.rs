@@ -1,0 +1,99 @@
+//! The model's account of what would be admitted, and under which policies, as the setup changes.
+
+use model::Status;
+
+use super::{Work, World};
+use crate::scenario::{Effect, Pack, Setup, Switch, User, WIPE, WORK};
+
+impl World<'_> {
+    pub fn setup(&self) -> &Setup {
+        &self.setups[self.setups.len() - 1]
+    }
+
+    pub fn change(&mut self, change: impl FnOnce(&mut Setup)) {
+        let mut setup = self.setup().clone();
+        change(&mut setup);
+        self.setups.push(setup);
+    }
+
+    pub fn setup_at_request(&self, work: &Work) -> &Setup {
+        &self.setups[work.setup]
+    }
+
+    pub fn setups(&self) -> std::slice::Iter<'_, Setup> {
+        self.setups.iter()
+    }
+
+    /// Returns the setups since the first request of the outermost workflow.
+    pub fn setups_of(&self, work: &Work) -> std::slice::Iter<'_, Setup> {
+        let first = self.find(self.first_run(self.root(work))).unwrap_or(work);
+        self.setups[first.setup..].iter()
+    }
+
+    /// Returns the switches because of which a request would be refused. `caller` is the requester, or the author of the
+    /// `workflow` that calls the action.
+    pub fn refusals<'s>(
+        &'s self,
+        setup: &'s Setup,
+        action: &'s str,
+        host: &'s str,
+        caller: Option<User>,
+        workflow: Option<&'s Work>,
+    ) -> impl Iterator<Item = &'s Switch> {
+        setup.switches.iter().filter(move |switch| match switch {
+            Switch::Removed(pack) => Pack::of(action) == Some(*pack),
+            Switch::Deleted | Switch::KeysWithdrawn | Switch::PoolWithdrawn => action == WORK,
+            Switch::Internal => action == WORK && workflow.is_none(),
+            Switch::Disabled(disabled) => action == disabled,
+            Switch::RunnerDisabled => [WORK, WIPE].contains(&action),
+            Switch::HostRetired => action == WORK && host == "web0",
+            Switch::OfferWithdrawn => {
+                Pack::of(action) == Some(Pack::Db) && caller.and_then(User::pack) == Some(Pack::Ops)
+            }
+            Switch::Dismissed(user) => caller == Some(*user),
+            Switch::SecondEdition(_) | Switch::Renamed | Switch::PolicyDisabled(_) | Switch::TeamRenamed => false,
+        })
+    }
+
+    pub fn refusals_of<'s>(&'s self, setup: &'s Setup, work: &'s Work) -> impl Iterator<Item = &'s Switch> {
+        let workflow = self.parent(work);
+        let caller = workflow.map_or(Some(work.requester), |workflow| workflow.author);
+        self.refusals(setup, &work.action, work.host(), caller, workflow)
+    }
+
+    /// Returns `true` if a change may have ended the execution before its start.
+    pub fn may_be_refused(&self, work: &Work) -> bool {
+        self.setups_of(work).any(|setup| {
+            self.refusals_of(setup, work).next().is_some() || setup.name_of(&work.action) != work.stored.action
+        })
+    }
+
+    /// Returns `true` if an approval in front of the execution, or of a workflow above it, wasn't given.
+    pub fn lacks_approval(&self, work: &Work) -> bool {
+        let mut asked = self.upwards(work).flat_map(|above| self.children(above));
+        asked.any(|approval| approval.is_added_approval() && approval.status != Status::Succeeded)
+    }
+
+    /// Returns the effects of the policies that guard an execution. Under a former name, it keeps those that it had.
+    pub fn effects_on<'s>(&'s self, work: &'s Work) -> impl Iterator<Item = Effect> {
+        let named = self.setups().rposition(|setup| setup.name_of(&work.action) == work.stored.action).unwrap_or(0);
+        let is_enabled =
+            move |index| self.setups[named..].iter().all(|setup| !setup.has(&Switch::PolicyDisabled(index)));
+        let policies = self.scenario.policies.iter().enumerate();
+        policies
+            .filter(move |(index, policy)| policy.covers(&work.action) && is_enabled(*index))
+            .map(|(_, policy)| policy.effect)
+    }
+
+    /// Like [`Self::effects_on`], but includes disabled policies.
+    pub fn possible_effects_on<'s>(&'s self, work: &'s Work) -> impl Iterator<Item = Effect> {
+        self.scenario.policies.iter().filter(|policy| policy.covers(&work.action)).map(|policy| policy.effect)
+    }
+
+    pub fn may_be_canceled_by_policy(&self, work: &Work) -> bool {
+        !work.has_started
+            && self
+                .possible_effects_on(work)
+                .any(|effect| matches!(effect, Effect::CancelAbove(_) | Effect::CancelInMinute(_)))
+    }
+}
