@@ -1,4 +1,4 @@
-//! Lists the built files of the web UI, which `src/web/` embeds. Without them, the gateway has no UI.
+//! Lists the built files of the web UI and the manual, which `src/web/` embeds. The gateway works without them.
 
 use std::env;
 use std::error::Error;

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the web UI into web/dist/ui, unless it is up to date. The gateway embeds what is there. Without a recent Node.js
-# the binary gets no UI, and says so at `/`.
+# Builds the web UI and the manual into web/dist, unless they are up to date. The gateway embeds what is there. Without a
+# recent Node.js the binary gets neither, and says so at `/`.
 set -euo pipefail
 cd "$(dirname "$0")"
 # shellcheck source=scripts/node.sh
@@ -11,6 +11,7 @@ if ! has_node; then
     echo "The web UI isn't built: it needs Node.js 20.19 or later." >&2
     exit 0
 fi
+../scripts/build-manual.sh
 built=dist/ui/index.html
 changed=$(find src build index.html package-lock.json ./*.ts ./*.json -newer "$built" -print -quit 2>/dev/null || echo all)
 [ -n "$changed" ] || exit 0

@@ -19,6 +19,8 @@ cd "$(dirname "$0")/.."
 . scripts/conda.sh
 # shellcheck source=scripts/node.sh
 . scripts/node.sh
+# shellcheck source=scripts/mdbook.sh
+. scripts/mdbook.sh
 # shellcheck source=deploy/helm/tools.sh
 . deploy/helm/tools.sh
 cache=$HOME/.cache/squall
@@ -52,6 +54,9 @@ if [ "$what" = test ]; then
     done
     # An SSH server for the tests of the remote runners.
     [ -x /usr/sbin/sshd ] || packages+=(openssh-server)
+    command -v ssh >/dev/null || packages+=(openssh-client)
+    # The interpreter of Ansible's modules, which must be one that every user can run.
+    [ -x /usr/bin/python3 ] || packages+=(python3)
     # Remote commands as root, for users that only the tests' sshd knows.
     command -v sudo >/dev/null || packages+=(sudo)
     # A sender of webhooks.
@@ -193,6 +198,14 @@ fi
 if [[ $what =~ ^(build|cluster|dist|lint|test)$ ]] && ! has_node; then
     conda_install "$cache/node" nodejs=22 || [[ $what =~ ^(build|cluster)$ ]]
     hash -r
+fi
+
+# The generator of the manual, which is compiled only if conda-forge can't provide it.
+# Packages must contain the manual; other builds work without it.
+if [[ $what =~ ^(build|cluster|dist|test)$ ]] && ! has_mdbook; then
+    conda_install "$mdbook_dir" "mdbook=$mdbook_version" ||
+        cargo install --locked --root "$mdbook_dir" --no-default-features --features search "mdbook@$mdbook_version" ||
+        [[ $what =~ ^(build|cluster)$ ]]
 fi
 
 # Ubuntu has Chromium only as a snap, so it gets the build that belongs to the tests' version of Playwright.

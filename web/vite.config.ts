@@ -17,7 +17,7 @@ const endWithNode: ProxyOptions["configure"] = proxy =>
 /** The node that answers the API while the UI is developed. */
 const node = process.env.API_URL ?? "http://127.0.0.1:8080";
 const proxy = Object.fromEntries(
-  ["/api", "/auth", "/stream", "/healthz", "/docs"].map(path => [
+  ["/api", "/auth", "/stream", "/healthz", "/docs", "/manual"].map(path => [
     path,
     { target: node, changeOrigin: false, configure: endWithNode },
   ]),

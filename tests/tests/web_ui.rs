@@ -53,6 +53,7 @@ browser_tests! {
     list: "list",
     live: "live",
     log: "log",
+    manual: "manual",
     operating: "operating",
     overview: "overview",
     pools: "pools",

@@ -1,17 +1,12 @@
 //! Web UI: one page and its files, built from the folder `web/` of the repository and embedded in the program.
 
-use std::io::Read;
+mod built;
+mod manual;
 
-use files::embedded::EmbeddedFile;
-use flate2::read::GzDecoder;
-use http::header::{ACCEPT, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, VARY};
+use http::header::{ACCEPT, CACHE_CONTROL, CONTENT_SECURITY_POLICY};
 use http::{HeaderMap, StatusCode};
 
 use crate::http::Reply;
-use crate::http::compression::accepts_gzip;
-
-/// Built files, in the folder `ui`; empty if the program was built without the UI.
-static FILES: &[EmbeddedFile] = include!(concat!(env!("OUT_DIR"), "/embedded_files.rs"));
 
 /// Route of all of the UI in logs.
 pub(crate) const ROUTE: &str = "/{page}";
@@ -27,13 +22,14 @@ const SERVICE_SEGMENTS: [&str; 7] = ["api", "auth", "stream", "v1", "docs", "hea
 /// it.
 const SECURITY_POLICY: &str = include_str!("security-policy.txt");
 
-/// Returns the response to a GET of the UI's page or one of its files; `None` for paths that aren't the UI's.
+/// Returns the response to a GET of the UI's page, one of its files or the manual; `None` for other paths.
 pub(crate) fn answer(path: &str, headers: &HeaderMap) -> Option<Reply> {
-    let path = path.trim_matches('/');
-    match path.split('/').next().unwrap_or_default() {
+    let name = path.trim_matches('/');
+    match name.split('/').next().unwrap_or_default() {
         // Uptime checks and `curl` request the root without asking for HTML.
         "" => Some(page(headers)),
-        "assets" => file(path, headers),
+        "assets" => file(name, headers),
+        "manual" => Some(manual::answer(path, headers)),
         first if SERVICE_SEGMENTS.contains(&first) => None,
         // Programs that request an unknown path get the API's 404. The page itself shows what its address names.
         _ => accepts_html(headers).then(|| page(headers)),
@@ -46,29 +42,18 @@ fn accepts_html(headers: &HeaderMap) -> bool {
 
 /// Returns a built file, which is compressed.
 fn find(path: &str) -> Option<&'static [u8]> {
-    let is_wanted =
-        |file: &&EmbeddedFile| file.path.strip_prefix("ui/").and_then(|name| name.strip_suffix(".gz")) == Some(path);
-    FILES.iter().find(is_wanted).map(|file| file.content)
+    built::find("ui/", path)
 }
 
 /// Returns a built file as the client accepts it.
 fn reply(content_type: &str, compressed: &'static [u8], headers: &HeaderMap) -> Reply {
-    let reply = if accepts_gzip(headers) {
-        Reply::raw(content_type, compressed).header(CONTENT_ENCODING, "gzip")
-    } else {
-        let mut content = Vec::new();
-        match GzDecoder::new(compressed).read_to_end(&mut content) {
-            Ok(_) => Reply::raw(content_type, content),
-            Err(error) => Reply { status: StatusCode::INTERNAL_SERVER_ERROR, ..Reply::text(error.to_string()) },
-        }
-    };
-    reply.header(VARY, "Accept-Encoding").header(CONTENT_SECURITY_POLICY, SECURITY_POLICY.trim_end())
+    built::reply(content_type, compressed, headers).header(CONTENT_SECURITY_POLICY, SECURITY_POLICY.trim_end())
 }
 
 /// Returns a file, which browsers may keep for a year: its name changes with its content, except that of the licenses.
 fn file(path: &str, headers: &HeaderMap) -> Option<Reply> {
     let content_type = mime_guess::from_path(path).first_or_octet_stream();
-    let caching = if path.ends_with(".md") { "no-cache" } else { "public, max-age=31536000, immutable" };
+    let caching = if path.ends_with(".md") { "no-cache" } else { built::IMMUTABLE };
     Some(reply(content_type.as_ref(), find(path)?, headers).header(CACHE_CONTROL, caching))
 }
 
@@ -105,7 +90,11 @@ mod tests {
 
     #[test]
     fn files_carry_the_security_policy_and_stay_cached() {
-        let Some(script) = FILES.iter().find(|file| file.path.ends_with(".js.gz")) else { return };
+        let Some(script) =
+            built::FILES.iter().find(|file| file.path.starts_with("ui/") && file.path.ends_with(".js.gz"))
+        else {
+            return;
+        };
         let path = script.path.trim_start_matches("ui/").trim_end_matches(".gz");
         let reply = file(path, &HeaderMap::new()).unwrap();
         let value = |name: http::HeaderName| reply.headers.iter().find(|(other, _)| *other == name).unwrap().1.clone();

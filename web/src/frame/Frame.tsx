@@ -1,4 +1,4 @@
-import { Link, useLocation } from "@tanstack/react-router";
+import { Link, useLocation, useMatches } from "@tanstack/react-router";
 import { type ReactNode, useRef, useState } from "react";
 import { useInquiries } from "../inquiries/useInquiries.ts";
 import { useLiveLists } from "../live/lists.ts";
@@ -7,6 +7,7 @@ import { usePreferenceSync } from "../settings/useSettings.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { isBasic, useEntries } from "./entries.ts";
 import { Health } from "./Health.tsx";
+import { helpPage } from "./help.ts";
 import { Logo } from "./Logo.tsx";
 import { Palette } from "./Palette.tsx";
 import { SavedWarnings } from "./SavedWarnings.tsx";
@@ -29,6 +30,7 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
   useLiveLists();
   const path = useLocation({ select: location => location.pathname });
   useTitle(path);
+  const route = useMatches({ select: matches => matches.at(-1)?.fullPath ?? "/" });
   const entries = useEntries();
   const [isExpanded, setExpanded] = useState(false);
   const isFolded = useIsRunbookUser() && !isExpanded;
@@ -76,6 +78,16 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
           )}
         </ul>
         <div className="bar-end">
+          <a
+            className="manual-link"
+            href={`/manual/${helpPage(route)}`}
+            target="_blank"
+            rel="noreferrer"
+            title="Help"
+          >
+            <Icon name="book" />
+            <span>Help</span>
+          </a>
           <Health />
           <UserMenu />
         </div>
