@@ -1,4 +1,4 @@
-//! What ran on a host, and who approved it.
+//! The executions that ran on a host, and their approvers.
 
 use anyhow::Result;
 use e2e::Api;

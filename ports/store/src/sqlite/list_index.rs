@@ -12,7 +12,7 @@ use rusqlite::types::{ToSqlOutput, ValueRef};
 pub(super) struct ListIndex {
     pub(super) field: &'static str,
     pub(super) create: String,
-    /// What to select from: the items with their documents. Conditions and orders on the index's second field use the
+    /// Source of a query: the items with their documents. Conditions and orders on the index's second field use the
     /// index, because `USING` gives that name to the left table's column.
     pub(super) join: String,
     add: String,
