@@ -7,7 +7,7 @@ use domain::access::{acting, rights};
 use domain::cluster::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
 use domain::executions::control::cancel::cancel_task;
-use domain::executions::run::workflow_config::workflow_config;
+use domain::executions::run::workflow_config::config_for_tasks;
 use domain::executions::show::view;
 use domain::executions::wait::{hold, inquiry, window};
 use domain::executions::{self, Outcome};
@@ -27,7 +27,7 @@ use store::{Batch, Condition, Query, StoreError, StoreExt};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use workflow::engine::{
     ChildExecutionRequest, ControlOperation, ControlRequest, DatastoreValues, HostError, LaunchOutcome, NestedWorkflow,
-    StatusReport, WorkflowHost, message,
+    PackConfig, StatusReport, WorkflowHost, message,
 };
 use workflow_state::WorkflowState;
 use workflow_state::limits::MAX_PAGE;
@@ -74,11 +74,12 @@ impl NodeHost {
         Ok((Some(execution.context.team_principal().unwrap_or_else(|| user.to_owned())), authors))
     }
 
-    async fn config(&self, execution: &Execution) -> Result<Object, DomainError> {
+    async fn config(&self, execution: &Execution, is_cleanup: bool) -> Result<PackConfig, DomainError> {
         self.services.require(domain::Feature::WORKFLOW_CONFIG)?;
         let execution = &*acting::current(&self.services, execution).await?;
         let authors = rights::limited(&self.services, &execution.authors).await?;
-        workflow_config(&self.services, execution, &authors).await
+        let (values, snapshot) = config_for_tasks(&self.services, execution, &authors, is_cleanup).await?;
+        Ok(PackConfig { values, snapshot })
     }
 
     async fn turn_for(&self, input: &Json) -> Result<Option<SemaphorePermit<'_>>, HostError> {
@@ -301,7 +302,9 @@ impl NodeHost {
         };
         let mut races = ConflictRetries::default();
         while !execution.status.is_completed() {
-            if !execution.status.can_transition_to(status) && execution.status != Status::Canceling {
+            // The end of a short task can overtake the report that the workflow runs again.
+            let is_behind = execution.status == Status::Resuming || !execution.status.can_transition_to(status);
+            if is_behind && execution.status != Status::Canceling {
                 let shown = self.show(execution.id, Status::Running, None, |_| true).await.map_err(failed)?;
                 execution = Versioned::clone(&*shown);
             }
@@ -501,11 +504,11 @@ impl WorkflowHost for NodeHost {
         }
     }
 
-    async fn pack_config(&self, context: &Object) -> Result<Result<Object, String>, HostError> {
+    async fn pack_config(&self, context: &Object, is_cleanup: bool) -> Result<Result<PackConfig, String>, HostError> {
         let gone = || Ok(Err("The workflow's execution no longer exists.".to_owned()));
         let Some(id) = execution_id(context) else { return gone() };
         let Some(execution) = self.execution(id).await? else { return gone() };
-        match self.config(&execution).await {
+        match self.config(&execution, is_cleanup).await {
             Err(DomainError::Store(error)) if error.is_retryable() => Err(failed(error)),
             config => Ok(config.map_err(|error| error.to_string())),
         }
