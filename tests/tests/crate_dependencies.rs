@@ -121,7 +121,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("test-support", &["model", "expr", "store", "workflow-state", "domain", "reference", "servers"]),
     ("e2e", &["model", "pypi", "reference", "test-support"]),
     ("jepsen", &["model", "e2e", "reference", "servers"]),
-    ("benches", &["model", "store", "e2e", "jepsen"]),
+    ("benches", &["model", "store", "e2e", "jepsen", "test-support"]),
 ];
 
 fn packages() -> Result<Vec<Value>> {
