@@ -39,9 +39,9 @@ pub(super) async fn set_status(
     Ok(changed)
 }
 
-/// Fails if a user has paused a workflow above this one, or if it is paused only because it waits for an inquiry.
+/// Fails if the pause of a workflow above this one holds it, or if it is paused only because it waits for an inquiry.
 async fn require_resumable(services: &Services, workflow: &Execution) -> Result<()> {
-    if let Some(above) = hold::find_pause(services, workflow.parent).await? {
+    if let Some(above) = hold::find_holder(services, workflow).await? {
         return Err(DomainError::Invalid(format!(
             "The execution belongs to workflow {}, which was paused. Resume that workflow instead.",
             above.id

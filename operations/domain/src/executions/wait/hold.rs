@@ -22,12 +22,12 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 const MAX_WALKED_DEPTH: usize = 1;
 
 /// Returns the outermost workflow that a user has paused, of `workflow` and those above it.
-pub(crate) async fn find_pause(services: &Services, workflow: Option<Id>) -> Result<Option<Ancestor>> {
+async fn find_pause(services: &Services, workflow: Option<Id>) -> Result<Option<Ancestor>> {
     Ok(ancestors(services, workflow).await?.into_iter().rfind(Ancestor::is_paused_by_user))
 }
 
 /// Returns the outermost workflow whose pause holds a task.
-async fn find_holder(services: &Services, task: &Execution) -> Result<Option<Ancestor>> {
+pub(crate) async fn find_holder(services: &Services, task: &Execution) -> Result<Option<Ancestor>> {
     Ok(controlling_ancestors(services, task).await?.into_iter().rfind(Ancestor::is_paused_by_user))
 }
 
