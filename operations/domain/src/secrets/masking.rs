@@ -139,7 +139,7 @@ impl SecretTexts {
     }
 }
 
-/// Replaces secret texts by [`MASK`], also where they are escaped for JSON or URLs, or encoded as base64.
+/// Replaces secret texts by [`MASK`], also where they are escaped for JSON, URLs or single quotes, or encoded as base64.
 #[derive(Default)]
 pub struct Masker {
     patterns: BTreeSet<String>,
@@ -302,7 +302,7 @@ fn occurrences<'a>(pattern: &'a str, text: &'a str) -> impl Iterator<Item = Rang
 }
 
 /// Returns the forms in which programs print a secret.
-fn forms(text: &str) -> [String; 7] {
+fn forms(text: &str) -> impl Iterator<Item = String> {
     let quoted = [Value::from(text).to_string(), pycompat::json::dumps(&text.into()), pycompat::str_repr(text)];
     let [json, python, repr] = quoted.map(|quoted| quoted[1..quoted.len() - 1].to_owned());
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
@@ -311,7 +311,11 @@ fn forms(text: &str) -> [String; 7] {
     // Too little of a short secret would be left without them.
     let end = if text.len() < MIN_SECRET_BYTES { text.len() } else { text.len() - text.len() % 3 };
     let groups = &text.as_bytes()[..end];
+    // Inside the single quotes of shells, YAML and SQL.
+    let apostrophes = [r#"'"'"'"#, r"'\''", "''"].into_iter().filter(move |_| text.contains('\''));
     [text.to_owned(), json, python, repr, url.collect(), STANDARD_NO_PAD.encode(groups), URL_SAFE_NO_PAD.encode(groups)]
+        .into_iter()
+        .chain(apostrophes.map(move |escaped| text.replace('\'', escaped)))
 }
 
 #[cfg(test)]
