@@ -72,6 +72,8 @@ pub struct HostVerifier {
     principal: String,
     /// Its name in the files, which includes an unusual port.
     name: String,
+    /// For a host with an alias: its name without that, under which the node may know it already.
+    unaliased: Option<String>,
 }
 
 impl HostKeys {
@@ -81,9 +83,9 @@ impl HostKeys {
 
     pub fn verifier(&self, host: &str, port: u16, trust: &HostTrust) -> HostVerifier {
         let principal = trust.alias.as_deref().unwrap_or(host).to_ascii_lowercase();
-        let name =
-            if port == SSH_PORT || trust.alias.is_some() { principal.clone() } else { format!("[{principal}]:{port}") };
-        HostVerifier { keys: self.clone(), other_files: trust.files.clone(), principal, name }
+        let own = if port == SSH_PORT { host.to_owned() } else { format!("[{host}]:{port}") }.to_ascii_lowercase();
+        let (name, unaliased) = if trust.alias.is_some() { (principal.clone(), Some(own)) } else { (own, None) };
+        HostVerifier { keys: self.clone(), other_files: trust.files.clone(), principal, name, unaliased }
     }
 }
 
@@ -184,13 +186,27 @@ impl HostVerifier {
         let mut known = Vec::new();
         for file in self.keys.file.iter().chain(&self.other_files) {
             let index = indexes.entry(file.clone()).or_default();
-            index.refresh(file).map_err(|error| HostKeyError::Inaccessible { file: file.clone(), error })?;
+            match index.refresh(file) {
+                Ok(()) => {}
+                Err(error) if self.keys.file.as_ref() == Some(file) => {
+                    return Err(HostKeyError::Inaccessible { file: file.clone(), error });
+                }
+                // OpenSSH goes on, too.
+                Err(error) => tracing::warn!(file = %file.display(), %error, "can't read a UserKnownHostsFile"),
+            }
             let mut keys = index.keys_of(&self.name);
             // Authorities and revocations apply to all ports of a host.
-            if self.name != self.principal && index.has_markers {
-                keys.extend(index.keys_of(&self.principal).into_iter().filter(|known| known.role != KeyRole::Host));
+            if self.name != self.principal {
+                keys.extend(index.marked_keys_of(&self.principal));
             }
             known.extend(keys.into_iter().map(|key| (key, file.as_path())));
+        }
+        if let (Some(name), Some(file)) = (&self.unaliased, &self.keys.file) {
+            let is_alias_known = known.iter().any(|(known, _)| known.role == KeyRole::Host);
+            let keys = indexes.entry(file.clone()).or_default().keys_of(name).into_iter();
+            let applies =
+                |key: &KnownKey| key.role == KeyRole::Revoked || (key.role == KeyRole::Host && !is_alias_known);
+            known.extend(keys.filter(applies).map(|key| (key, file.as_path())));
         }
         Ok(known)
     }

@@ -38,15 +38,22 @@ pub enum KeyRole {
 pub struct KnownHosts {
     stamp: Option<FileStamp>,
     lacks_last_line_end: bool,
-    /// The file has authorities or revoked keys.
-    pub has_markers: bool,
+    /// The file has authorities or revoked keys with hashed names.
+    has_hashed_markers: bool,
     /// In Base64: only those of matching lines are parsed.
     keys: Vec<(KeyRole, String)>,
     plain: HashMap<String, Vec<usize>>,
     patterns: Vec<(String, usize)>,
     hashed: Vec<(HashedName, usize)>,
     /// Each hashed name has its own salt, so the first search for a name has to try them all.
-    hash_matches: HashMap<String, Vec<usize>>,
+    searches: HashMap<String, Search>,
+}
+
+/// The comparison of one name with the hashed ones. Its numbers are positions in `hashed`.
+#[derive(Default)]
+struct Search {
+    next: usize,
+    matches: Vec<usize>,
 }
 
 struct HashedName {
@@ -60,8 +67,15 @@ impl KnownHosts {
         let stamp = FileStamp::read(file)?;
         if stamp != self.stamp {
             let bytes = if stamp.is_some() { blocking_read::read(file, MAX_FILE_BYTES)? } else { Vec::new() };
-            *self = Self { stamp, ..Self::default() };
+            let old = std::mem::replace(self, Self { stamp, ..Self::default() });
             self.add_lines(&String::from_utf8_lossy(&bytes));
+            // `ssh` adds hosts at the end, which leaves the comparisons with all earlier lines valid.
+            let same = old.hashed.iter().zip(&self.hashed).take_while(|(old, new)| old.0.hash == new.0.hash).count();
+            self.searches = old.searches;
+            for search in self.searches.values_mut() {
+                search.next = search.next.min(same);
+                search.matches.retain(|at| *at < same);
+            }
         }
         Ok(())
     }
@@ -88,11 +102,27 @@ impl KnownHosts {
 
     /// Returns the keys for `name`, which is a host or `[host]:port` in lower case, except those of unknown types.
     pub fn keys_of(&mut self, name: &str) -> Vec<KnownKey> {
-        if self.hash_matches.len() >= MAX_REMEMBERED_NAMES {
-            self.hash_matches.clear();
+        let found = self.search_hashed(name);
+        self.with_unhashed(name, found)
+    }
+
+    /// Like [`Self::keys_of`], for authorities and revoked keys.
+    pub fn marked_keys_of(&mut self, name: &str) -> Vec<KnownKey> {
+        let found = if self.has_hashed_markers { self.search_hashed(name) } else { Vec::new() };
+        self.with_unhashed(name, found).into_iter().filter(|known| known.role != KeyRole::Host).collect()
+    }
+
+    fn search_hashed(&mut self, name: &str) -> Vec<usize> {
+        if self.searches.len() >= MAX_REMEMBERED_NAMES {
+            self.searches.clear();
         }
-        let search = || self.hashed.iter().filter(|(hashed, _)| hashed.matches(name)).map(|(_, at)| *at).collect();
-        let mut found = self.hash_matches.entry(name.to_owned()).or_insert_with(search).clone();
+        let (search, hashed) = (self.searches.entry(name.to_owned()).or_default(), &self.hashed);
+        search.matches.extend((search.next..hashed.len()).filter(|at| hashed[*at].0.matches(name)));
+        search.next = hashed.len();
+        search.matches.iter().map(|at| hashed[*at].1).collect()
+    }
+
+    fn with_unhashed(&self, name: &str, mut found: Vec<usize>) -> Vec<KnownKey> {
         found.extend(self.plain.get(name).into_iter().flatten());
         found.extend(
             self.patterns.iter().filter(|(names, _)| matches_patterns(name, names.split(','))).map(|(_, at)| at),
@@ -106,9 +136,9 @@ impl KnownHosts {
         self.lacks_last_line_end = !text.is_empty() && !text.ends_with('\n');
         for (role, names, key) in text.lines().filter_map(split_line) {
             let at = self.keys.len();
-            self.has_markers |= role != KeyRole::Host;
             self.keys.push((role, key.to_owned()));
             if let Some(hashed) = names.strip_prefix("|1|") {
+                self.has_hashed_markers |= role != KeyRole::Host;
                 self.hashed.extend(HashedName::parse(hashed).map(|hashed| (hashed, at)));
             } else if names.contains(['*', '?', '!']) {
                 self.patterns.push((names.to_owned(), at));

@@ -91,6 +91,13 @@ async fn known_hosts(bench: &Bench, fleet: &Fleet) -> Result<()> {
         hosts.len(),
         long / short
     );
+    finish(Command::new("ssh-keygen").args(["-q", "-H", "-f"]).arg(&file)).await?;
+    let (first, later) = (cpu_millis(1).await?, cpu_millis(3).await?);
+    println!(
+        "with hashed names: {:.2} times for a host's first login, and {:.2} times later",
+        first / short,
+        later / short
+    );
     Ok(())
 }
 
