@@ -98,6 +98,8 @@ async fn some_hosts_may_fail() {
     assert_eq!(status, Status::Failed);
     let text = result["error"].as_str().unwrap();
     assert!(text.starts_with("Unable to connect to any one of the hosts: ['127.0.0.1']."), "{text}");
+    let cause = domain::executions::show::fault::line(&result).unwrap();
+    assert!(cause.contains("]. Failed connecting to host 127.0.0.1. Connection refused"), "{cause}");
 }
 
 /// Waits until the command has written its pid, and returns it.

@@ -22,7 +22,8 @@ pub async fn authenticate(
 ) -> Result<(), ConnectError> {
     match credential {
         Credential::Password(password) => {
-            with_password(handle, user, password).await?.then_some(()).ok_or(ConnectError::Refused)
+            let refused = || ConnectError::Refused { user: user.to_owned(), offered: "the password".to_owned() };
+            with_password(handle, user, password).await?.then_some(()).ok_or_else(refused)
         }
         Credential::Keys(keys) => KeyLogin { handle, user, keys }.run().await,
     }
@@ -79,8 +80,12 @@ impl KeyLogin<'_> {
                 Err(error) => return Err(error),
             }
         }
-        let outdated = keys.certificates.iter().find(|certificate| !is_current(certificate));
-        Err(outdated.map_or(ConnectError::Refused, |one| ConnectError::OutdatedCertificate(one.key_id().to_owned())))
+        if let Some(outdated) = keys.certificates.iter().find(|certificate| !is_current(certificate)) {
+            return Err(ConnectError::OutdatedCertificate(outdated.key_id().to_owned()));
+        }
+        let own = keys.private.iter().map(|key| format!("the key {}", key.public_key().fingerprint(HashAlg::Sha256)));
+        let offered = Vec::from_iter(own.chain(keys.agent.as_ref().map(|_| "the agent's keys".to_owned())));
+        Err(ConnectError::Refused { user: self.user.to_owned(), offered: offered.join(" or ") })
     }
 
     async fn with_agent(&mut self, agent: &Agent) -> Result<bool, ConnectError> {

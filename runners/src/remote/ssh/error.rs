@@ -10,8 +10,8 @@ use super::host_keys::HostKeyError;
 pub enum ConnectError {
     #[error("{0}")]
     HostKey(#[from] HostKeyError),
-    #[error("Authentication failed.")]
-    Refused,
+    #[error("Authentication failed. User {user} can't log in with {offered}")]
+    Refused { user: String, offered: String },
     #[error("Authentication failed. The certificate \"{0}\" has expired or isn't valid yet")]
     OutdatedCertificate(String),
     #[error("Authentication failed. The host closed the connection, perhaps after too many keys: set IdentitiesOnly")]

@@ -36,9 +36,17 @@ fn line_below(result: &Value, depth: usize) -> Option<String> {
 
 fn last_line(text: &str) -> Option<String> {
     if text.starts_with(NO_HOST_REACHED) {
-        return text.lines().next().map(str::to_owned);
+        let hosts = text.lines().next()?;
+        return Some(connection_error(text).map_or_else(|| hosts.to_owned(), |reason| format!("{hosts} {reason}")));
     }
     text.lines().rev().map(str::trim).find(|line| !line.is_empty()).map(str::to_owned)
+}
+
+/// Returns the first host's reason in an error that begins with [`NO_HOST_REACHED`].
+fn connection_error(text: &str) -> Option<String> {
+    let quoted = text.split_once("\"error\": ")?.1;
+    let error = serde_json::Deserializer::from_str(quoted).into_iter::<String>().next()?.ok()?;
+    error.trim_start_matches("Connection error. ").lines().next().map(str::to_owned)
 }
 
 /// Returns the errors of a workflow, except those of attempts from which a retry has recovered.
@@ -73,7 +81,10 @@ fn of_workflow(result: &Value, depth: usize) -> Option<String> {
 /// Names the task. The output and exit code of a process that was killed say nothing about the cause.
 fn of_timeout(error: &Value) -> Option<String> {
     let task = error["task_id"].as_str()?;
-    let reason = error["result"]["error"].as_str().and_then(last_line);
+    let result = &error["result"];
+    let mut hosts =
+        result.as_object().into_iter().flat_map(|hosts| hosts.values()).filter(|host| host["timeout"] == true);
+    let reason = result["error"].as_str().or_else(|| hosts.next()?["error"].as_str()).and_then(last_line);
     Some(format!("Task {task}: {}", reason.as_deref().unwrap_or("Execution timed out.")))
 }
 
@@ -136,6 +147,12 @@ mod tests {
                 Some("retry.until was still false after attempt 3."),
             ),
             (json!({"errors": [{"message": "busy", "recovered": true}, {"message": "denied"}]}), Some("denied")),
+            (
+                json!({"errors": [{"task_id": "patch", "message": TIMED_OUT, "result": {
+                    "db1": {"timeout": true, "error": "db1 is late"},
+                }}]}),
+                Some("Task patch: db1 is late"),
+            ),
             (chain, Some("web1: full")),
             (
                 json!({"errors": [{"message": "Unable to resolve key 'x'", "result": {"stderr": "y"}}]}),
