@@ -150,20 +150,10 @@ impl Attempt<'_> {
         self.execution.context.team_principal().unwrap_or_else(|| self.user().to_owned())
     }
 
-    /// Records hosts on which the attempt is about to start processes, in case its node is lost.
-    pub async fn record_remote_work(&self, hosts: BTreeSet<String>) -> Result<(), AttemptError> {
-        if hosts.is_empty() {
-            return Ok(());
-        }
-        let record = || Box::pin(remote_work::record(self.services, self.execution, &hosts));
-        let recorded = until_store_answers(&self.stop, record).await;
-        Ok(recorded.ok_or_else(|| AttemptError::new("the session ended before the start"))??)
-    }
-
-    /// Replaces the record of the attempt's processes on other hosts.
-    pub async fn replace_remote_work(&self, hosts: BTreeSet<String>, details: Value) -> Result<(), AttemptError> {
+    /// Replaces the record of the processes that the attempt has on other hosts or is about to start, in case its node is lost.
+    pub async fn record_remote_work(&self, hosts: BTreeSet<String>, details: Value) -> Result<(), AttemptError> {
         let work = RemoteWork { hosts, details, ..RemoteWork::default() };
-        let replace = || Box::pin(remote_work::replace(self.services, self.execution, &work));
+        let replace = || Box::pin(remote_work::record(self.services, self.execution, &work));
         let replaced = until_store_answers(&self.stop, replace).await;
         Ok(replaced.ok_or_else(|| AttemptError::new("the session ended before the start"))??)
     }

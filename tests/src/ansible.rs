@@ -9,6 +9,11 @@ pub enum Ansible {
 }
 
 impl Ansible {
+    /// Returns the versions of this run. Only a full run has the second.
+    pub fn tested() -> Vec<Self> {
+        test_support::quick_or_full(vec![Self::Debian12], vec![Self::Debian12, Self::Current])
+    }
+
     /// Installs this version, and returns a `PATH` that has it.
     pub fn path(self) -> Result<Option<String>> {
         let programs = match self {

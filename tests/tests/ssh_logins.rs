@@ -60,6 +60,7 @@ fn doctor_checks_the_ssh_configuration() -> Result<()> {
     repo::write(root, "squall.toml", &settings)?;
     for (config, path, finding) in [
         ("Port 2", path.as_str(), "ok    ssh: OpenSSH accepts"),
+        ("# Port 2", "/nonexistent", "ok    ssh: "),
         ("Prot 2", &path, "FAIL  ssh: OpenSSH rejects"),
         ("Port 2", "/nonexistent", "FAIL  ssh: ssh.config_file needs OpenSSH's client"),
     ] {

@@ -75,7 +75,10 @@ pub enum Denial {
     ChangedTaskWithSecret,
     #[error("Task \"{task}\" may return secrets, so only administrators can evaluate expressions (show_secrets=true).")]
     SecretResults { task: String },
-    #[error("Only the maintainers of team \"{team}\" can set \"{parameter}\" for action \"{action}\".")]
+    #[error(
+        "Only the maintainers of team \"{team}\" can set \"{parameter}\" for action \"{action}\". Other callers \
+         are limited to the parameters that the action itself declares."
+    )]
     TeamParameter { team: String, action: String, parameter: String },
     #[error(
         "This execution acts as team \"{team}\". Its operators can re-run it unchanged, and its maintainers with other \

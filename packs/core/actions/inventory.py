@@ -15,6 +15,8 @@ from st2common.runners.base_action import Action
 
 # A playbook without tasks. The plug-in beside it prints the hosts.
 RESOLVER = Path(__file__).with_name("inventory_resolver") / "playbook"
+# Ansible words this error like its warning.
+MISMATCH = "Could not match supplied host pattern, ignoring"
 HOST_NAME = re.compile(r"\w[\w.-]*")
 USER_NAME = re.compile(r"\w[\w.@\\$-]*")
 SSH_CONNECTIONS = {"libssh", "mitogen_ssh", "netconf", "network_cli", "paramiko", "paramiko_ssh", "smart", "ssh"}
@@ -65,14 +67,14 @@ class Host:
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
 
     def target(self) -> str | None:
-        """Returns `[user@]host[:port]` for the remote runners, or `None` if the host isn't reached over SSH."""
+        """Returns `[user@]host[:port][ as name]` for the remote runners, or `None` if the host isn't reached over SSH."""
         if self.connection not in SSH_CONNECTIONS:
             return None
-        if not self.remote_user:
-            return self.address()
-        if not USER_NAME.fullmatch(self.remote_user):
+        if self.remote_user and not USER_NAME.fullmatch(self.remote_user):
             raise self.invalid("user", self.remote_user)
-        return f"{self.remote_user}@{self.address()}"
+        user = f"{self.remote_user}@" if self.remote_user else ""
+        label = f" as {self.name}" if self.name != self.host and HOST_NAME.fullmatch(self.name) else ""
+        return f"{user}{self.address()}{label}"
 
     def invalid(self, setting: str, value: object) -> InventoryError:
         return InventoryError(f'Host "{self.name}" has an invalid {setting}: {value!r}.')
@@ -117,5 +119,5 @@ def resolve(inventory: str | None, pattern: str) -> list[Host]:
     sys.stderr.write(done.stderr)
     answer = json.loads(printed[1])
     if "error" in answer:
-        raise InventoryError(answer["error"])
+        raise InventoryError(answer["error"].replace(MISMATCH, "The inventory has no such host or group"))
     return [Host(**host) for host in answer["hosts"]]

@@ -15,6 +15,9 @@ parameters:
     minLength: 1
   limit:
     description: Host pattern, or list of hosts, to which the playbook is limited.
+  addresses:
+    type: object
+    description: The field addresses of an earlier result. The playbook fails before it logs in to a host whose address has changed.
   extra_vars:
     type: object
     description: Variables for the playbook. Ansible doesn't evaluate templates in their values.

@@ -23,6 +23,12 @@ pub enum Event {
         host: String,
         task: String,
         job: Option<Job>,
+        /// The address and port of the job's host, unless they depend on the item of a loop.
+        address: Option<String>,
+    },
+    /// The playbook must not run.
+    Refused {
+        reason: String,
     },
     Stdout {
         host: String,

@@ -12,7 +12,7 @@ use super::ansible::Ansible;
 use super::events::{Event, TaskEnd};
 use super::parameters::as_data;
 use crate::live_output::LiveOutput;
-use crate::remote::sweep;
+use crate::remote::sweep::{self, Purpose};
 use crate::runner::{Attempt, AttemptError};
 use crate::shell::args::quote;
 use crate::stop::StopReceiver;
@@ -20,6 +20,8 @@ use crate::stop::StopReceiver;
 /// The environment variable that has a job's mark in all of its processes.
 pub const MARK_VARIABLE: &str = "SQUALL_PLAYBOOK_TASK";
 const STOP_TIMEOUT: Duration = Duration::from_secs(90);
+/// Ansible spreads this many further logins over half a minute.
+const MAX_RECONNECTS: u32 = 5;
 const MAX_JOBS: usize = 10_000;
 
 /// One task on one host. Jobs are stored with the execution, for the case that its node is lost.
@@ -30,6 +32,8 @@ pub struct Job {
     mark: String,
     /// Ansible's variables for a login with the task's rights. `None` if its processes can't be found.
     login: Option<BTreeMap<String, String>>,
+    /// A digest of the route that ssh's configuration gives this login.
+    route: Option<String>,
     /// For a task with a local connection: the node on which it runs.
     node: Option<String>,
 }
@@ -74,8 +78,8 @@ impl Jobs {
         self.running.values().chain(&self.detached).chain(&self.disconnected).cloned().collect()
     }
 
-    pub fn disconnected_hosts(&self) -> BTreeSet<String> {
-        hosts(&self.disconnected)
+    pub fn into_disconnected(self) -> BTreeSet<Job> {
+        self.disconnected
     }
 }
 
@@ -85,9 +89,24 @@ pub fn hosts(jobs: &BTreeSet<Job>) -> BTreeSet<String> {
 
 /// Ends the processes of jobs. Returns the hosts on which that isn't confirmed.
 pub async fn stop(run: &Attempt<'_>, ansible: &Ansible, jobs: BTreeSet<Job>) -> BTreeSet<String> {
+    sweep_jobs(run, ansible, &jobs, Purpose::End(run.host.options.kill_grace)).await.unconfirmed
+}
+
+/// Like [`stop`], for jobs that have lost their connections. They may go on for `time`, unless the execution is stopped.
+pub async fn outlast(run: &Attempt<'_>, ansible: &Ansible, jobs: BTreeSet<Job>, time: Duration) -> BTreeSet<String> {
+    let watched = sweep_jobs(run, ansible, &jobs, Purpose::Watch(time)).await;
+    if watched.is_interrupted { stop(run, ansible, jobs).await } else { watched.unconfirmed }
+}
+
+struct SweepOutcome {
+    unconfirmed: BTreeSet<String>,
+    is_interrupted: bool,
+}
+
+async fn sweep_jobs(run: &Attempt<'_>, ansible: &Ansible, jobs: &BTreeSet<Job>, purpose: Purpose) -> SweepOutcome {
     let mut plays: Vec<StopPlay<'_>> = Vec::new();
     let mut unconfirmed = BTreeSet::new();
-    for job in &jobs {
+    for job in jobs {
         let is_reachable = job.node.as_ref().is_none_or(|node| *node == run.host.options.hostname);
         let Some(login) = job.login.as_ref().filter(|_| is_reachable) else {
             unconfirmed.insert(job.host.clone());
@@ -99,13 +118,14 @@ pub async fn stop(run: &Attempt<'_>, ansible: &Ansible, jobs: BTreeSet<Job>) -> 
             None => plays.push(StopPlay { mark, logins: [(host, login)].into() }),
         }
     }
-    if !plays.is_empty()
-        && let Err(AttemptError(error)) = run_plays(run, ansible, &mut plays).await
-    {
+    let ran =
+        if plays.is_empty() { Ok(false) } else { Box::pin(run_plays(run, ansible, jobs, &mut plays, purpose)).await };
+    let is_interrupted = ran.unwrap_or_else(|AttemptError(error)| {
         tracing::warn!(error, "can't stop the tasks of a playbook");
-    }
+        false
+    });
     unconfirmed.extend(plays.iter().flat_map(|play| play.logins.keys()).map(|host| (*host).to_owned()));
-    unconfirmed
+    SweepOutcome { unconfirmed, is_interrupted }
 }
 
 /// A play that ends one task on hosts whose logins set the same variables.
@@ -121,15 +141,18 @@ impl StopPlay<'_> {
 
     /// Returns the play, after one that forms its group: the first playbook may have added hosts to the inventory. The
     /// task's name is `index`.
-    fn to_values(&self, index: usize, grace: Duration) -> Result<[Value; 2], AttemptError> {
+    fn to_values(&self, index: usize, purpose: Purpose) -> Result<[Value; 2], AttemptError> {
         let becomes = self.logins.values().all(|login| login.get("ansible_become").is_some_and(|flag| flag == "True"));
         let mode = if becomes { sweep::Mode::Final } else { sweep::Mode::WithoutRoot };
-        let script = sweep::script_for(MARK_VARIABLE, self.mark, grace, mode);
+        let script = sweep::script(MARK_VARIABLE, self.mark, purpose, mode);
         let names = self.logins.values().take(1).flat_map(|login| login.keys());
         let lookup = |name: &String| json!(format!("{{{{ squall_logins[inventory_hostname].{name} }}}}"));
         let mut variables: Object = names.map(|name| (name.clone(), lookup(name))).collect();
         variables.insert("squall_logins".to_owned(), as_data(json!(self.logins))?);
         variables.insert("squall_command".to_owned(), as_data(format!("/bin/sh -c {}", quote(&script)).into())?);
+        if matches!(purpose, Purpose::Watch(_)) {
+            variables.insert("ansible_ssh_retries".to_owned(), MAX_RECONNECTS.into());
+        }
         let (group, hosts) = (format!("squall_stop_{index}"), as_data(json!(Vec::from_iter(self.logins.keys())))?);
         let add = json!({"add_host": {"name": "{{ item }}", "groups": group}, "loop": hosts});
         let end = json!({
@@ -142,24 +165,45 @@ impl StopPlay<'_> {
     }
 }
 
-/// Runs the plays, and removes from them the hosts on which they succeed.
-async fn run_plays(run: &Attempt<'_>, ansible: &Ansible, plays: &mut [StopPlay<'_>]) -> Result<(), AttemptError> {
+/// Runs the plays, and removes from them the hosts on which they succeed. Returns `true` if they are interrupted.
+async fn run_plays(
+    run: &Attempt<'_>,
+    ansible: &Ansible,
+    jobs: &BTreeSet<Job>,
+    plays: &mut [StopPlay<'_>],
+    purpose: Purpose,
+) -> Result<bool, AttemptError> {
+    let (file, timeout, stop) = match purpose {
+        Purpose::End(_) => ("stop.json", STOP_TIMEOUT, StopReceiver::new().1),
+        Purpose::Watch(time) => ("watch.json", time, run.stop.clone()),
+    };
     let mut playbook = Vec::new();
     for (index, play) in plays.iter().enumerate() {
-        playbook.extend(play.to_values(index, run.host.options.kill_grace)?);
+        playbook.extend(play.to_values(index, purpose)?);
     }
-    let playbook = ansible.workspace.write("stop.json", &Value::from(playbook).to_string()).await?;
+    let playbook = ansible.workspace.write(file, &Value::from(playbook).to_string()).await?;
     // Ansible reads these beside the playbook, and they may have passwords.
     for name in ["group_vars", "host_vars"] {
-        tokio::fs::symlink(ansible.playbook.with_file_name(name), playbook.with_file_name(name)).await?;
+        match tokio::fs::symlink(ansible.playbook.with_file_name(name), playbook.with_file_name(name)).await {
+            Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => {}
+            linked => linked?,
+        }
     }
     let (process, mut events) = ansible.start(&playbook, Vec::new(), None)?;
+    let recorded = BTreeSet::from_iter(jobs.iter().map(|job| (job.host.clone(), job.mark.clone(), job.route.clone())));
     let confirm = async move {
+        let mut routes = BTreeMap::new();
         while let Some(event) = events.next().await? {
             match event {
-                Event::Started { .. } => events.allow_start().await,
+                Event::Started { job, .. } => {
+                    routes.extend(job.map(|job| (job.host, job.route)));
+                    events.allow_start().await;
+                }
                 Event::Finished(TaskEnd { host, task, code: Some(0), .. }) => {
-                    if let Some(play) = task.parse::<usize>().ok().and_then(|index| plays.get_mut(index)) {
+                    // A changed route may lead to another machine, where the lack of processes proves nothing.
+                    if let Some(play) = task.parse::<usize>().ok().and_then(|index| plays.get_mut(index))
+                        && recorded.contains(&(host.clone(), play.mark.to_owned(), routes.remove(&host).flatten()))
+                    {
                         play.logins.remove(host.as_str());
                     }
                 }
@@ -169,7 +213,7 @@ async fn run_plays(run: &Attempt<'_>, ansible: &Ansible, plays: &mut [StopPlay<'
         Ok(())
     };
     let log = LiveOutput::none();
-    let (finished, confirmed) = tokio::join!(process.wait(run, STOP_TIMEOUT, StopReceiver::new().1, &log), confirm);
-    finished?;
-    confirmed
+    let (finished, confirmed) = tokio::join!(process.wait(run, timeout, stop, &log), confirm);
+    let finished = finished?;
+    confirmed.map(|()| finished.timed_out || finished.stopped.is_some())
 }

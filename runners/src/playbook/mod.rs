@@ -8,7 +8,7 @@ mod report;
 mod workspace;
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use serde::Deserialize;
@@ -19,6 +19,7 @@ use self::events::{Event, Events};
 use self::jobs::{Job, Jobs};
 use self::parameters::Parameters;
 use self::report::Report;
+use crate::process::Exit;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::outcome::out_of_memory;
 use crate::stop::StopReason;
@@ -39,8 +40,9 @@ impl Runner for Playbook {
         let group = run.host.group(run.execution.id.to_string()).await?;
         let (mut report, mut jobs) = (Report::new(run, &parameters), Jobs::default());
         let (process, events) = ansible.start(&ansible.playbook, arguments, group.as_ref())?;
+        let (began, timeout) = (Instant::now(), Duration::from_secs(parameters.timeout));
         let (finished, followed) = tokio::join!(
-            process.wait(run, Duration::from_secs(parameters.timeout), run.stop.clone(), &run.live),
+            process.wait(run, timeout, run.stop.clone(), &run.live),
             follow(run, events, &mut report, &mut jobs),
         );
         let finished = finished?;
@@ -53,7 +55,9 @@ impl Runner for Playbook {
             // Another attempt at stopping them follows from the record.
             Some(StopReason::SessionLost) => jobs::hosts(&jobs.unfinished()),
             _ if is_interrupted => jobs::stop(run, &ansible, jobs.unfinished()).await,
-            _ => jobs.disconnected_hosts(),
+            // The playbook has expected to lose any connections, as at a reboot.
+            _ if finished.exit == Exit::Code(0) => BTreeSet::new(),
+            _ => jobs::outlast(run, &ansible, jobs.into_disconnected(), timeout.saturating_sub(began.elapsed())).await,
         };
         let mut outcome = report.into_outcome(finished, followed.err(), unconfirmed);
         out_of_memory(&mut outcome, memory_error);
@@ -78,6 +82,9 @@ async fn follow(
 ) -> Result<(), AttemptError> {
     let (mut known_hosts, mut recorded) = (BTreeSet::new(), BTreeSet::new());
     while let Some(event) = events.next().await? {
+        if let Event::Started { job: Some(job), address, .. } = &event {
+            report.check_address(&job.host, address.as_deref())?;
+        }
         jobs.on_event(run, &event)?;
         if let Event::Started { host, job, .. } = &event {
             let names = [host].into_iter().chain(job.as_ref().map(|job| &job.host));
@@ -87,7 +94,7 @@ async fn follow(
             }
             let unfinished = jobs.unfinished();
             if unfinished != recorded {
-                run.replace_remote_work(jobs::hosts(&unfinished), json!(unfinished)).await?;
+                run.record_remote_work(jobs::hosts(&unfinished), json!(unfinished)).await?;
                 recorded = unfinished;
             }
             events.allow_start().await;

@@ -1,5 +1,7 @@
 //! The parameters of `core.playbook`, and their form for Ansible.
 
+use std::collections::BTreeMap;
+
 use model::Object;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -11,6 +13,7 @@ pub struct Parameters {
     pub playbook: String,
     pub inventory: Option<String>,
     limit: Option<Value>,
+    pub addresses: Option<BTreeMap<String, String>>,
     tags: Option<Value>,
     extra_vars: Option<Object>,
     secret_vars: Option<Object>,

@@ -23,6 +23,7 @@ pub struct Report<'a> {
     live: &'a LiveOutput,
     parameters: &'a Parameters,
     hosts: BTreeMap<String, HostReport>,
+    addresses: BTreeMap<String, String>,
     stdout: CaptureBudget,
     stderr: CaptureBudget,
     diff: Capture,
@@ -50,6 +51,7 @@ impl<'a> Report<'a> {
             live: &run.live,
             parameters,
             hosts: BTreeMap::new(),
+            addresses: BTreeMap::new(),
             stdout: CaptureBudget::shared(limit, MAX_HOSTS),
             stderr: CaptureBudget::shared(limit, MAX_HOSTS),
             diff: Capture::new(limit),
@@ -63,9 +65,23 @@ impl<'a> Report<'a> {
         self.hosts.values().any(|host| host.counts.is_some())
     }
 
+    /// Records the address of a host's first task. Fails if the parameter `addresses` has another.
+    pub fn check_address(&mut self, host: &str, address: Option<&str>) -> Result<(), AttemptError> {
+        let Some(address) = address.filter(|_| !self.addresses.contains_key(host)) else { return Ok(()) };
+        let expected = self.parameters.addresses.as_ref().and_then(|addresses| addresses.get(host));
+        if let Some(expected) = expected.filter(|expected| *expected != address) {
+            return Err(AttemptError(format!("{host}: Its address has changed from {expected} to {address}.")));
+        }
+        if self.addresses.len() < MAX_HOSTS {
+            self.addresses.insert(host.to_owned(), address.to_owned());
+        }
+        Ok(())
+    }
+
     pub fn on_event(&mut self, event: Event) -> Result<(), AttemptError> {
         match event {
             Event::Heading { text } => self.live.push(OutputType::Stdout, format!("{text}\n").as_bytes()),
+            Event::Refused { reason } => return Err(AttemptError(reason)),
             Event::Started { host, task, .. } => {
                 let host = self.host(&host)?;
                 (host.task, host.is_running, host.is_task_in_diff) = (task, true, false);
@@ -148,7 +164,7 @@ impl<'a> Report<'a> {
         self,
         finished: ProcessOutcome,
         error: Option<AttemptError>,
-        mut unconfirmed: BTreeSet<String>,
+        unconfirmed: BTreeSet<String>,
     ) -> AttemptOutcome {
         let (code, _) = exit_code(&finished);
         let stderr = finished.stderr.into_text();
@@ -175,16 +191,13 @@ impl<'a> Report<'a> {
             _ => (Status::Succeeded, None),
         };
         let succeeded = status == Status::Succeeded;
-        if succeeded {
-            // The playbook has expected to lose these connections, as at a reboot.
-            unconfirmed.clear();
-        }
         let mut result = Json::from(shell_result(succeeded, code, finished.stdout.into_text().into(), stderr.into()));
         if let Some(error) = error {
             result.insert("error", error);
         }
         let changed = self.hosts.iter().filter(|(_, host)| host.has_changes).map(|(name, _)| name);
         result.insert("changed", json!(Vec::from_iter(changed)));
+        result.insert("addresses", json!(self.addresses));
         if self.parameters.diff {
             result.insert("diff", self.diff.into_text());
         }

@@ -4,23 +4,30 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import functools
+import hashlib
 import json
 import os
 import re
+import shlex
 import signal
 import socket
+import subprocess
 import uuid
 from collections.abc import Mapping
 from typing import Any
 
 from ansible import constants
 from ansible.plugins.callback import CallbackBase
+from ansible.plugins.loader import connection_loader
 from ansible.template import Templar
 
 EVENTS_DESCRIPTOR = 3
 PR_SET_PDEATHSIG = 1
 MAX_PIECE_CHARS = 32_768
 MAX_REASON_CHARS = 1000
+MAX_CACHED_ROUTES = 20_000
+ROUTE_TIMEOUT_SECONDS = 30
 # Messages of ssh that show that no command was sent.
 NO_LOGIN = re.compile(
     "connect to host|Could not resolve|Permission denied|Host key verification|banner exchange|kex_exchange|forwarding failed"
@@ -32,7 +39,7 @@ INTERNAL_ACTIONS = set(
 # The settings of a login. Passwords aren't among them, because the node stores these.
 LOGIN_SETTINGS = (
     "become become_exe become_flags become_method become_user connection port private_key_file remote_addr remote_user "
-    "ssh_common_args ssh_executable ssh_extra_args"
+    "ssh_args ssh_common_args ssh_executable ssh_extra_args"
 ).split()
 
 
@@ -70,6 +77,8 @@ class CallbackModule(CallbackBase):
         return uuid.uuid5(self.run_id, task._uuid).hex
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
+        if self.play is None and (unknown := unknown_in_limit(play.get_variable_manager()._inventory)):
+            self.send("refused", reason=f'"limit" names "{unknown}", but the inventory has no such host or group.')
         self.play = play
         self.send("heading", text=f"PLAY {play.get_name().strip()}")
 
@@ -83,20 +92,23 @@ class CallbackModule(CallbackBase):
         self.send("heading", text=f"HANDLER {task.get_name()}")
 
     def v2_runner_on_start(self, host: Any, task: Any) -> None:
-        job = None if action_of(task) in INTERNAL_ACTIONS else self.prepare_job(host, task)
-        self.send("started", host=host.name, task=task.get_name(), job=job)
+        job, address = (None, None) if action_of(task) in INTERNAL_ACTIONS else self.prepare_job(host, task)
+        self.send("started", host=host.name, task=task.get_name(), job=job, address=address)
 
-    def prepare_job(self, host: Any, task: Any) -> dict[str, object]:
-        """Marks the processes of a task, and returns what it takes to end them."""
+    def prepare_job(self, host: Any, task: Any) -> tuple[dict[str, object], str | None]:
+        """Marks the processes of a task, and returns what it takes to end them, and their host's address."""
         job: dict[str, object] = {"host": host.name, "mark": self.mark(task), "login": None}
+        address = None
         # A login may depend on the item of a loop. Whatever fails here, the node must learn of the task.
         with contextlib.suppress(Exception):
             job["host"], login = resolve_login(self.play, host, task)
+            address = address_of(str(job["host"]), login)
             # `raw` takes no environment, so its processes can't be found.
             if action_of(task) != "raw":
                 add_variable(task, {self.mark_variable: self.mark(task)})
                 job["login"] = login
-        return job
+            job["route"] = route_of(str(job["host"]), login)
+        return job, address
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self.finish(result, "changed" if result.is_changed() else "ok")
@@ -164,6 +176,47 @@ class CallbackModule(CallbackBase):
         )
 
 
+def unknown_in_limit(inventory: Any) -> str | None:
+    """Ansible only warns of such a name. Its own setting for an error would also apply to the hosts of each play."""
+    if "ANSIBLE_HOST_PATTERN_MISMATCH" in os.environ:
+        return None
+    known = {*inventory.hosts, *inventory.groups, *constants.LOCALHOST}
+    names = (str(pattern).lstrip("!&") for pattern in inventory._subset or [])
+    return next((name for name in names if re.fullmatch(r"[\w.-]+", name) and name not in known), None)
+
+
+def address_of(name: str, login: Mapping[str, str]) -> str:
+    host = login.get("ansible_ssh_host") or login.get("ansible_host") or name
+    port = login.get("ansible_ssh_port") or login.get("ansible_port")
+    if not port:
+        return host
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
+def route_of(name: str, login: Mapping[str, str]) -> str | None:
+    """Returns a digest of the route of a login with OpenSSH, whose configuration can change while a task runs."""
+    # Loading the plug-in defines its options.
+    connection_loader.get("ssh", class_only=True)
+
+    def option(key: str) -> str:
+        variables = {"inventory_hostname": name, **login}
+        return str(constants.config.get_config_value(key, plugin_type="connection", plugin_name="ssh", variables=variables) or "")
+
+    program, connection = option("ssh_executable"), login.get("ansible_connection", "ssh").rpartition(".")[2]
+    if connection not in ("ssh", "smart") or os.path.basename(program) != "ssh":
+        return None
+    settings = [f"-o{keyword}={option(key)}" for keyword, key in (("Port", "port"), ("User", "remote_user")) if option(key)]
+    first, *others = (shlex.split(option(key)) for key in ("ssh_args", "ssh_common_args", "ssh_extra_args"))
+    return ask_for_route(program, "-G", *first, *settings, *others[0], *others[1], "--", option("host"))
+
+
+@functools.lru_cache(maxsize=MAX_CACHED_ROUTES)
+def ask_for_route(*command: str) -> str:
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=ROUTE_TIMEOUT_SECONDS, check=False)
+    lines = [line for line in done.stdout.splitlines() if line.startswith((b"hostname ", b"port ", b"user ", b"proxy"))]
+    return hashlib.sha256(b"\n".join(lines)).hexdigest()[:16]
+
+
 def action_of(task: Any) -> str:
     return str(task.action).replace("ansible.builtin.", "").replace("ansible.legacy.", "")
 
@@ -205,7 +258,7 @@ def resolve_login(play: Any, host: Any, task: Any) -> tuple[str, dict[str, str]]
         of_target = Templar(loader=play.get_loader(), variables=variables)
     login = {}
     for setting in LOGIN_SETTINGS:
-        names = constants.MAGIC_VARIABLE_MAPPING[setting]
+        names = constants.MAGIC_VARIABLE_MAPPING.get(setting, [f"ansible_{setting}"])
         given = {name: of_target.template(variables[name]) for name in names if name in variables}
         if not given and getattr(task, setting, None) is not None:
             given = {names[0]: of_task.template(getattr(task, setting))}

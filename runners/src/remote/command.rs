@@ -79,7 +79,8 @@ impl Command {
     /// Builds the command line. sudo with a password gets a terminal only if it `needs_terminal`.
     pub fn line(&self, workspace: &Workspace<'_>, needs_terminal: bool) -> Line {
         let directory = if self.quote_cwd { quote(&self.cwd) } else { self.cwd.clone() };
-        let text = workspace.localize(&format!("cd {directory} && {}", self.text));
+        // After `&&`, an empty command is an error.
+        let text = workspace.localize(&format!("cd {directory} || exit; : && {}", self.text));
         let line = if self.sudo {
             self.as_root(text, workspace, needs_terminal)
         } else {
@@ -113,7 +114,7 @@ impl Command {
         let arguments = format!("-E -- bash -c {}", quote(&text));
         match self.password_line().filter(|_| !needs_terminal) {
             None => self.sudo_on_terminal(&arguments),
-            stdin => Line { text: format!("sudo -S {arguments}"), wants_terminal: false, stdin },
+            stdin => Line { text: format!("sudo -S -p '' {arguments}"), wants_terminal: false, stdin },
         }
     }
 
@@ -168,11 +169,11 @@ mod tests {
     fn plain_commands() {
         let (command, workspace) = (command(), Workspace::new(command().execution, None, None));
         let line = command.line(&workspace, false);
-        assert_eq!(line.text, command.label() + "eval \"$(cat)\"; cd /tmp/x y && echo 'a b'");
+        assert_eq!(line.text, command.label() + "eval \"$(cat)\"; cd /tmp/x y || exit; : && echo 'a b'");
         assert_eq!(line.stdin.as_deref(), Some(b"export A=1 B='2 3'\n".as_slice()));
         assert!(!line.wants_terminal);
         let line = Command { quote_cwd: true, ..command }.line(&workspace, false);
-        assert!(line.text.ends_with("; cd '/tmp/x y' && echo 'a b'"));
+        assert!(line.text.ends_with("; cd '/tmp/x y' || exit; : && echo 'a b'"));
     }
 
     #[test]

@@ -57,6 +57,7 @@ impl Download<'_> {
         files: &mut HostFiles,
     ) -> Result<(), AttemptError> {
         while field(stream).await? != "begin" {}
+        let mut conflict = None;
         for count in 0.. {
             let size = field(stream).await?;
             if size == "end" {
@@ -73,12 +74,15 @@ impl Download<'_> {
             if self.total.fetch_add(size, Ordering::Relaxed) + size > MAX_TOTAL_BYTES {
                 return Err(FileLimitError::Total.into());
             } else if files.stored.contains_key(&name) {
-                return Err(AttemptError(format!("Two files would be named \"{name}\".")));
+                tokio::io::copy(&mut (&mut *stream).take(size), &mut tokio::io::sink()).await?;
+                conflict = Some(AttemptError(format!("Two files would be named \"{name}\".")));
+                files.skipped.insert(name, "Another file is stored under this name.".to_owned());
+                continue;
             }
             let stored_name = self.label.map_or_else(|| name.clone(), |host| format!("{host}-{name}"));
             files.stored.insert(name, store_stream(self.run, &stored_name, size, stream).await?);
         }
-        Ok(())
+        conflict.map_or(Ok(()), Err)
     }
 }
 

@@ -85,6 +85,22 @@ impl HostSession<'_> {
         outcome
     }
 
+    /// Waits for a command whose connection is lost. It may be restarting the host's network, so only its timeout or a
+    /// stop ends it. Also returns `true` if it may still run.
+    async fn outlast(&self, deadline: Instant) -> (CommandEnd, bool) {
+        let unconfirmed = (self.lost("The connection was lost."), true);
+        match self.limits.stop.run_until_cancelled(timeout_at(deadline, self.sweep.watch())).await {
+            Some(Ok(true)) => {
+                (self.lost("The connection was lost. The command has ended, with an unknown result."), false)
+            }
+            Some(Err(_)) if self.sweep.run(self.connection).await => {
+                (CommandEnd::TimedOut(self.limits.timeout.as_secs()), false)
+            }
+            Some(_) => unconfirmed,
+            None => (CommandEnd::Stopped, !self.sweep.run(self.connection).await),
+        }
+    }
+
     fn lost(&self, cause: &str) -> CommandEnd {
         CommandEnd::Failed(format!("Failed executing command on host {}. {cause}", self.host))
     }
@@ -116,11 +132,13 @@ impl RunningCommand<'_> {
             in_time = run => (!in_time).then_some(CommandEnd::TimedOut(limits.timeout.as_secs())),
             () = limits.stop.cancelled() => Some(CommandEnd::Stopped),
         };
-        // A lost connection alone is no reason to end the command, which may be restarting the host's network.
-        let may_still_run = !self.is_refused && if end.is_some() { !self.kill().await } else { self.code.is_none() };
+        let (end, may_still_run) = match (end, self.code) {
+            (Some(end), _) => (end, !self.is_refused && !self.kill().await),
+            (None, Some(code)) => (CommandEnd::Exited(code), false),
+            (None, None) if self.is_refused => (self.session.lost("The host refused to run the command."), false),
+            (None, None) => Box::pin(self.session.outlast(deadline)).await,
+        };
         self.live.finish();
-        let unknown = if self.is_refused { "The host refused to run the command." } else { "The connection was lost." };
-        let end = end.or(self.code.map(CommandEnd::Exited)).unwrap_or_else(|| self.session.lost(unknown));
         let (stdout, stderr) = (self.stdout.into_text(), self.stderr.into_text());
         HostOutcome { stdout, stderr, may_still_run, ..HostOutcome::without_output(end) }
     }

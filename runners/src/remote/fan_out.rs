@@ -48,7 +48,7 @@ pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask
     };
     done.sort_by_key(|(at, ..)| *at);
     let outcomes = done.into_iter().map(|(_, key, outcome)| (key, outcome)).collect();
-    let mut ending = ending(outcomes, ssh.allow_partial_failure, ssh.connect_timeout.0.as_secs());
+    let mut ending = ending(outcomes, ssh.allow_partial_failure);
     if let Some(reason) = stopped {
         ending.status = reason.status();
     }
@@ -65,13 +65,17 @@ pub async fn stop_on_hosts(
 ) {
     let options = &run.host.options;
     hosts.retain(|host| unconfirmed.contains(&host.key));
-    let stop = |Destination { key, route }| async move {
-        let route = route.ok()?;
+    let recorded = run.execution.remote_work.as_ref().and_then(|work| work.details.as_array());
+    let recorded = &BTreeSet::from_iter(recorded.into_iter().flatten().filter_map(|route| route.as_str()));
+    let stop = |host: Destination| async move {
+        // A changed route may lead to another machine, where the lack of processes proves nothing.
+        let is_same_route = recorded.contains(host.fingerprint(run.execution.id)?.as_str());
+        let (key, route) = (host.key, host.route.ok()?);
         let sweep = Sweep { client: &run.host.ssh, route: &route, command, grace: options.kill_grace };
         let connection = sweep.connect().await?;
         let is_confirmed = sweep.run(&connection).await;
         workspace.remove(&connection, &key).await;
-        is_confirmed.then_some(key)
+        (is_confirmed && is_same_route).then_some(key)
     };
     let mut stopped = stream::iter(hosts.into_iter().map(stop)).buffer_unordered(options.ssh.max_parallel.max(1));
     while let Some(confirmed) = stopped.next().await {

@@ -76,6 +76,9 @@ impl HostRunner<'_> {
             return HostOutcome::without_output(end);
         }
         let mut outcome = self.execute(session, &workspace).await;
+        let renewed =
+            if connection.is_closed() && !outcome.may_still_run { session.sweep.connect().await } else { None };
+        let connection = renewed.as_ref().unwrap_or(connection);
         let has_ended =
             matches!(outcome.end, CommandEnd::Exited(_) | CommandEnd::TimedOut(_)) && !outcome.may_still_run;
         if command.mentions.output_directory && has_ended {

@@ -58,8 +58,11 @@ impl Runner for RemoteShell {
         let timeout = Duration::from_secs(parameters.get("timeout").and_then(Value::as_u64).unwrap_or(TIMEOUT));
         let task =
             HostTask { command, script, timeout, parallel: is_parallel(run.action), reuse: Reuse::for_attempt(run) };
-        let keys = hosts.iter().filter(|host| host.route.is_ok()).map(|host| host.key.clone()).collect();
-        run.record_remote_work(keys).await?;
+        let routed = hosts.iter().filter_map(|host| Some((host.key.clone(), host.fingerprint(run.execution.id)?)));
+        let (keys, routes): (BTreeSet<_>, Vec<_>) = routed.unzip();
+        if !keys.is_empty() {
+            run.record_remote_work(keys, routes.into()).await?;
+        }
         Ok(on_hosts(run, hosts, task).await)
     }
 

@@ -60,18 +60,15 @@ impl HostOutcome {
         self.end == CommandEnd::Exited(0) && self.files.error.is_none()
     }
 
-    /// Converts the outcome to the host's part of the result. `connect_timeout` is for the error message, in seconds.
-    pub fn into_value(self, host: &str, connect_timeout: u64) -> Json {
+    /// Converts the outcome to the host's part of the result.
+    pub fn into_value(self, host: &str) -> Json {
         let succeeded = self.succeeded();
         let (code, timed_out, error) = match self.end {
             CommandEnd::Exited(code) => (code, false, self.files.error),
             CommandEnd::TimedOut(seconds) => (
                 TIMEOUT_CODE,
                 true,
-                Some(format!(
-                    "Failed executing command on host \"{host}\" Command didn't finish in {seconds} seconds or the \
-                     SSH connection did not succeed in {connect_timeout} seconds"
-                )),
+                Some(format!("Failed executing command on host \"{host}\" Command didn't finish in {seconds} seconds")),
             ),
             CommandEnd::Stopped => (-1, false, Some("the execution was stopped".to_owned())),
             CommandEnd::Unreachable(error) => (CONNECTION_CODE, false, Some(format!("Connection error. {error}"))),
@@ -98,9 +95,9 @@ impl HostOutcome {
 }
 
 /// Combines the outcomes of all hosts, in the order of the parameter `hosts`. `hosts` must not be empty.
-pub fn ending(hosts: Vec<(String, HostOutcome)>, allow_partial_failure: bool, connect_timeout: u64) -> AttemptOutcome {
+pub fn ending(hosts: Vec<(String, HostOutcome)>, allow_partial_failure: bool) -> AttemptOutcome {
     if hosts.iter().all(|(_, outcome)| matches!(outcome.end, CommandEnd::Unreachable(_))) {
-        return all_unreachable(hosts, connect_timeout);
+        return all_unreachable(hosts);
     }
     let succeeded = hosts.iter().filter(|(_, outcome)| outcome.succeeded()).count();
     let status = if succeeded == hosts.len() || (allow_partial_failure && succeeded > 0) {
@@ -113,21 +110,21 @@ pub fn ending(hosts: Vec<(String, HostOutcome)>, allow_partial_failure: bool, co
         let timed_out = |(_, outcome): &(String, HostOutcome)| matches!(outcome.end, CommandEnd::TimedOut(_));
         if hosts.iter().take(looked_at).all(timed_out) { Status::Timeout } else { Status::Failed }
     };
-    AttemptOutcome::new(status, values(hosts, connect_timeout))
+    AttemptOutcome::new(status, values(hosts))
 }
 
 /// Builds the result if no host could be reached: a single error for all.
-fn all_unreachable(hosts: Vec<(String, HostOutcome)>, connect_timeout: u64) -> AttemptOutcome {
+fn all_unreachable(hosts: Vec<(String, HostOutcome)>) -> AttemptOutcome {
     let names: Vec<String> = hosts.iter().map(|(host, _)| format!("'{host}'")).collect();
-    let errors = Json::from(values(hosts, connect_timeout)).to_pretty_text();
+    let errors = Json::from(values(hosts)).to_pretty_text();
     let text =
         format!("Unable to connect to any one of the hosts: [{}].\n\n connect_errors={errors}", names.join(", "));
     AttemptOutcome::failed(text)
 }
 
-fn values(hosts: Vec<(String, HostOutcome)>, connect_timeout: u64) -> JsonMap {
+fn values(hosts: Vec<(String, HostOutcome)>) -> JsonMap {
     let value = |(host, outcome): (String, HostOutcome)| {
-        let value = outcome.into_value(&host, connect_timeout);
+        let value = outcome.into_value(&host);
         (host, value)
     };
     hosts.into_iter().map(value).collect()
@@ -158,7 +155,7 @@ mod tests {
     #[test]
     fn the_status_of_all() {
         let ok = || host("a", CommandEnd::Exited(0));
-        let status = |hosts, partial| ending(hosts, partial, 60).status;
+        let status = |hosts, partial| ending(hosts, partial).status;
         assert_eq!(status(vec![ok()], false), Status::Succeeded);
         assert_eq!(status(vec![ok(), host("b", CommandEnd::Exited(1))], false), Status::Failed);
         assert_eq!(status(vec![ok(), host("b", CommandEnd::Exited(1))], true), Status::Succeeded);
@@ -177,7 +174,7 @@ mod tests {
 
     #[test]
     fn each_host_has_its_part() {
-        let result = ending(vec![host("a", CommandEnd::Exited(0)), unreachable("b")], false, 60).result.into_value();
+        let result = ending(vec![host("a", CommandEnd::Exited(0)), unreachable("b")], false).result.into_value();
         assert_eq!(
             result["a"],
             json!({"failed": false, "succeeded": true, "return_code": 0, "stdout": {"a": 1}, "stderr": "e"})
@@ -189,7 +186,7 @@ mod tests {
 
     #[test]
     fn unreachable_hosts_give_one_error() {
-        let ending = ending(vec![unreachable("a"), unreachable("b")], true, 60);
+        let ending = ending(vec![unreachable("a"), unreachable("b")], true);
         assert_eq!(ending.status, Status::Failed);
         let text = ending.result.as_parsed().unwrap()["error"].as_str().unwrap();
         assert!(text.starts_with("Unable to connect to any one of the hosts: ['a', 'b']."), "{text}");

@@ -1,9 +1,8 @@
-//! Ends the processes of an execution on a host, with the rights that they have.
+//! Ends the processes of an execution on a host, with the rights that they have, or waits for their end.
 
 use std::time::Duration;
 
-use model::Id;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::command::{Command, Line};
 use super::ssh::{Connection, Reuse, Route, SshClient};
@@ -16,6 +15,22 @@ const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 const SWEEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// Exit code of [`Mode::First`] for processes of other users.
 const NEEDS_ROOT: u32 = 3;
+/// Exit code of [`Purpose::Watch`] if processes are left.
+const STILL_RUNNING: u32 = 4;
+/// Time after which a watch is renewed, so that none outlasts its node for long.
+const WATCH_INTERVAL: Duration = Duration::from_secs(300);
+/// Time for a host to accept a login again after a lost connection.
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
+const MIN_RECONNECT_BACKOFF: Duration = Duration::from_millis(500);
+const MAX_RECONNECT_BACKOFF: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Clone, Copy)]
+pub enum Purpose {
+    /// Ends the processes, with this time between SIGTERM and SIGKILL.
+    End(Duration),
+    /// Waits up to this long for them to end by themselves.
+    Watch(Duration),
+}
 
 #[derive(Debug, Clone, Copy)]
 pub enum Mode {
@@ -27,21 +42,21 @@ pub enum Mode {
     WithoutRoot,
 }
 
-/// Returns a script for `sh` that succeeds once the execution has no processes. These are the ones with its id in their
+/// Returns a script for `sh` that succeeds once no marked process is left. These are the ones with the variable in their
 /// environment or as a [label](super::command), their descendants and their sessions.
-pub fn script(execution: Id, grace: Duration, mode: Mode) -> String {
-    script_for("ST2_ACTION_EXECUTION_ID", &execution.to_string(), grace, mode)
-}
-
-/// Like [`script`], for the processes that another variable marks.
-pub fn script_for(variable: &str, value: &str, grace: Duration, mode: Mode) -> String {
+pub fn script(variable: &str, value: &str, purpose: Purpose, mode: Mode) -> String {
+    let (purpose, time) = match purpose {
+        Purpose::End(grace) => ("end", grace),
+        Purpose::Watch(time) => ("watch", time),
+    };
     let mode = match mode {
         Mode::First => "first",
         Mode::Final => "final",
         Mode::WithoutRoot => "without-root",
     };
     let code = include_str!("sweep.sh").lines().map(str::trim).filter(|line| !line.starts_with('#'));
-    format!("set -- {} {} {mode} {variable}\n{}", quote(value), grace.as_millis() / 10, Vec::from_iter(code).join("\n"))
+    let (code, hundredths) = (Vec::from_iter(code).join("\n"), time.as_millis() / 10);
+    format!("set -- {} {hundredths} {mode} {variable} {purpose}\n{code}", quote(value))
 }
 
 /// The means to end a command on one host.
@@ -58,36 +73,61 @@ impl Sweep<'_> {
     /// Returns `true` if the host confirms that no process is left. Logs in again if the connection is lost, or the host
     /// allows only one command on it.
     pub async fn run(&self, connection: &Connection) -> bool {
+        let purpose = Purpose::End(self.grace);
         let sweep = async {
-            match self.run_on(connection).await {
-                Some(is_confirmed) => Some(is_confirmed),
-                None => self.run_on(&self.connect().await?).await,
+            match self.run_on(connection, purpose).await {
+                Some(code) => Some(code),
+                None => self.run_on(&self.connect().await?, purpose).await,
             }
         };
-        timeout(self.grace + SWEEP_TIMEOUT, Box::pin(sweep)).await == Ok(Some(true))
+        timeout(self.grace + SWEEP_TIMEOUT, Box::pin(sweep)).await == Ok(Some(0))
+    }
+
+    /// Logs in again and waits until no process is left. Returns `false` if the host doesn't come back, or can't tell.
+    /// The caller sets the deadline.
+    pub async fn watch(&self) -> bool {
+        while let Ok(connection) = timeout(RECONNECT_TIMEOUT, self.reconnect()).await {
+            match self.run_on(&connection, Purpose::Watch(WATCH_INTERVAL)).await {
+                Some(STILL_RUNNING) => {}
+                None if connection.is_closed() => {}
+                code => return code == Some(0),
+            }
+        }
+        false
+    }
+
+    async fn reconnect(&self) -> Connection {
+        let mut delay = MIN_RECONNECT_BACKOFF;
+        loop {
+            sleep(delay).await;
+            if let Some(connection) = self.connect().await {
+                return connection;
+            }
+            delay = MAX_RECONNECT_BACKOFF.min(delay * 2);
+        }
     }
 
     pub async fn connect(&self) -> Option<Connection> {
         let connected = timeout(SWEEP_TIMEOUT, Box::pin(self.client.connect(self.route, Reuse::Never))).await.ok()?;
-        connected.inspect_err(|error| tracing::warn!(%error, "can't connect to end a remote command")).ok()
+        connected.inspect_err(|error| tracing::warn!(%error, "can't log in again to the host of a command")).ok()
     }
 
-    /// Returns `None` if the connection can't be used.
-    async fn run_on(&self, connection: &Connection) -> Option<bool> {
-        let text = |mode| script(self.command.execution, self.grace, mode);
+    /// Returns the script's exit code; `None` if the connection can't be used.
+    async fn run_on(&self, connection: &Connection, purpose: Purpose) -> Option<u32> {
+        let text = |mode| script("ST2_ACTION_EXECUTION_ID", &self.command.execution.to_string(), purpose, mode);
         // Hosts report users who try sudo without the right to it, so it's only used after the command has used it.
         if !self.command.may_use_sudo() {
             let code = exit_code(connection, Line::script(&text(Mode::First))).await?;
             if code != NEEDS_ROOT {
-                return Some(code == 0);
+                return Some(code);
             }
         }
         let shell = if self.command.sudo { "bash" } else { "sh" };
         let as_root = self.command.sudo_on_terminal(&format!("-- {shell} -c {}", quote(&text(Mode::Final))));
-        Some(
-            exit_code(connection, as_root).await? == 0
-                || exit_code(connection, Line::script(&text(Mode::WithoutRoot))).await? == 0,
-        )
+        match exit_code(connection, as_root).await? {
+            code @ (0 | STILL_RUNNING) => Some(code),
+            _ => exit_code(connection, Line::script(&text(Mode::WithoutRoot))).await,
+        }
     }
 }
 

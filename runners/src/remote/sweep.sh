@@ -1,8 +1,9 @@
 # shellcheck shell=sh
 # Ends the processes of an execution on a Linux host. Arguments: its id, the hundredths of a second between SIGTERM and
-# SIGKILL, the mode, and the variable that has the id.
+# SIGKILL, the mode, the variable that has the id, and `end` or `watch`.
 # Exits with 0 if none is left, and with 3 if it has signalled nothing because root must do that.
-mark="$4=$1" grace=$2 mode=$3
+# With `watch`, it signals nothing, and exits with 4 if processes are left after that time.
+mark="$4=$1" grace=$2 mode=$3 purpose=$5
 export LC_ALL=C
 cd /proc && [ -r self/stat ] && [ -r self/environ ] || exit 1
 
@@ -55,7 +56,10 @@ while found=$(scan); do
     read -r now _ <uptime
     now=${now%.*}${now#*.}
     # shellcheck disable=SC2086
-    if [ -z "$began" ]; then
+    if [ "$purpose" = watch ]; then
+        [ $((now - ${began:=$now})) -lt "$grace" ] || exit 4
+        sleep 1
+    elif [ -z "$began" ]; then
         for process in $processes; do
             [ "$mode" = first ] && ! kill -0 "$process" && [ -d "$process" ] && exit 3
         done

@@ -2,6 +2,9 @@
 
 use std::collections::{HashMap, HashSet};
 
+use domain::executions::record::hosts::LABEL_SEPARATOR;
+use model::execution::hosts::host_name;
+
 /// Port where neither the item, nor the parameter `port`, nor the ssh configuration names one.
 pub const SSH_PORT: u16 = 22;
 
@@ -14,23 +17,47 @@ pub struct Target {
     pub host: String,
     /// Port, if the item names one.
     pub port: Option<u16>,
+    /// The name after ` as `, for the result, the log and the history. It has no effect on the route.
+    pub label: Option<String>,
 }
 
-/// An item that has none of the forms of a host.
+impl Target {
+    fn name(&self) -> &str {
+        self.label.as_ref().unwrap_or(&self.host)
+    }
+}
+
 #[derive(Debug, thiserror::Error)]
-#[error("Invalid host \"{item}\"")]
-pub struct InvalidHost {
-    pub item: String,
+pub enum InvalidHost {
+    #[error("Invalid host \"{0}\"")]
+    Malformed(String),
+    #[error("Two different hosts are named \"{0}\"")]
+    Ambiguous(String),
 }
 
 /// Parses a comma-separated list. Whitespace around items and empty items are ignored.
 pub fn parse_hosts(list: &str) -> Result<Vec<Target>, InvalidHost> {
-    list.split(',').map(str::trim).filter(|item| !item.is_empty()).map(parse_host).collect()
+    let items = list.split(',').map(str::trim).filter(|item| !item.is_empty());
+    let targets = items.map(parse_labeled).collect::<Result<Vec<_>, _>>()?;
+    let mut hosts = HashMap::new();
+    for target in &targets {
+        if hosts.insert(target.name(), &target.host).is_some_and(|other| *other != target.host) {
+            return Err(InvalidHost::Ambiguous(target.name().to_owned()));
+        }
+    }
+    Ok(targets)
+}
+
+fn parse_labeled(item: &str) -> Result<Target, InvalidHost> {
+    match item.rsplit_once(LABEL_SEPARATOR).filter(|(_, label)| host_name(label) == Some(*label)) {
+        Some((host, label)) => Ok(Target { label: Some(label.to_owned()), ..parse_host(host)? }),
+        None => parse_host(item),
+    }
 }
 
 /// Parses `host`, `host:port`, an IPv6 address with or without brackets, or `[v6]:port`; each may follow `user@`.
 pub fn parse_host(item: &str) -> Result<Target, InvalidHost> {
-    let invalid = || InvalidHost { item: item.to_owned() };
+    let invalid = || InvalidHost::Malformed(item.to_owned());
     let (user, item) = item.rsplit_once('@').map_or((None, item), |(user, rest)| (Some(user), rest));
     let target = |host, port| target(user, host, port);
     if let Some(rest) = item.strip_prefix('[') {
@@ -55,6 +82,7 @@ fn target(user: Option<&str>, host: &str, port: Option<u16>) -> Option<Target> {
         user: user.map(str::to_owned),
         host: host.to_owned(),
         port,
+        label: None,
     })
 }
 
@@ -63,13 +91,14 @@ fn target(user: Option<&str>, host: &str, port: Option<u16>) -> Option<Target> {
 pub fn result_keys(targets: &[Target], ports: &[u16]) -> Vec<String> {
     let mut logins: HashMap<&str, HashSet<(u16, Option<&str>)>> = HashMap::new();
     for (target, port) in targets.iter().zip(ports) {
-        logins.entry(&target.host).or_default().insert((*port, target.user.as_deref()));
+        logins.entry(target.name()).or_default().insert((*port, target.user.as_deref()));
     }
-    let key = |(Target { user, host, .. }, port): (&Target, &u16)| {
-        let all = &logins[host.as_str()];
+    let key = |(target, port): (&Target, &u16)| {
+        let host = target.name();
+        let all = &logins[host];
         let on_port = all.iter().filter(|(other, _)| other == port).count();
-        let key = if on_port < all.len() { format!("{host}:{port}") } else { host.clone() };
-        match user {
+        let key = if on_port < all.len() { format!("{host}:{port}") } else { host.to_owned() };
+        match &target.user {
             Some(user) if on_port > 1 => format!("{user}@{key}"),
             _ => key,
         }

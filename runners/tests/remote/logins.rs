@@ -114,6 +114,7 @@ async fn all_identity_files_are_tried_and_then_the_agent() {
     for (more, is_accepted) in [
         ("", false),
         ("IdentityFile \"DIR/%h %r%%\"\nBindAddress 127.0.0.7", true),
+        ("IdentityFile DIR/%C\nIdentityFile DIR/key", true),
         ("IdentityAgent DIR/agent", true),
         ("IdentityAgent DIR/agent\nIdentitiesOnly yes", false),
         ("IdentityAgent DIR/agent\nIdentitiesOnly yes\nIdentityFile DIR/key.pub", true),
@@ -137,7 +138,50 @@ async fn banners_may_have_any_encoding() {
         log_in(&client, json!({"hosts": here(&sshd), "bastion_host": here(&sshd)})).await.unwrap();
     }
     let refused = log_in(&client, json!({"hosts": here(&sshd), "username": "nobody"})).await;
-    assert_eq!(refused.unwrap_err(), "Authentication failed.");
+    assert!(refused.unwrap_err().starts_with("Authentication failed. User nobody can't log in with the key SHA256:"));
     let Some(old) = Sshd::with("127.0.0.1", &format!("{setting}\nCiphers aes128-ctr"), None) else { return };
     assert!(log_in(&client, json!({"hosts": here(&old)})).await.unwrap_err().contains("banner isn't UTF-8"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn host_with_an_alias_keeps_the_key_under_its_own_name() {
+    let Some(sshd) = Sshd::start() else { return };
+    std::fs::write(sshd.at("ssh_config"), "HostKeyAlias web\nUserKnownHostsFile /").unwrap();
+    let [right, wrong] = ["host.pub", "key.pub"].map(|name| std::fs::read_to_string(sshd.at(name)).unwrap());
+    let own = format!("[127.0.0.1]:{}", sshd.port);
+    for (host_keys, known, is_accepted) in [
+        (HostKeyPolicy::Strict, format!("{own} {right}"), true),
+        (HostKeyPolicy::AcceptNew, format!("{own} {wrong}"), false),
+        (HostKeyPolicy::Strict, format!("{own} {right}web {wrong}"), false),
+    ] {
+        std::fs::write(sshd.at("known_hosts"), &known).unwrap();
+        let client = SshClient::new(SshOptions { host_keys, ..options(&sshd) });
+        assert_eq!(log_in(&client, json!({"hosts": here(&sshd)})).await.is_ok(), is_accepted, "{known}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn edits_of_hashed_names_apply() {
+    let Some(sshd) = Sshd::start() else { return };
+    let (file, key) = (sshd.at("known_hosts"), std::fs::read_to_string(sshd.at("host.pub")).unwrap());
+    let [own, other] = [sshd.port, 1].map(|port| {
+        std::fs::write(&file, format!("[127.0.0.1]:{port} {key}")).unwrap();
+        output("ssh-keygen", &["-H", "-f", file.to_str().unwrap()]);
+        std::fs::read_to_string(&file).unwrap()
+    });
+    let client = SshClient::new(SshOptions { host_keys: HostKeyPolicy::Strict, ..options(&sshd) });
+    for known in [other.clone(), format!("{other}{own}"), own.clone(), format!("{own}{other}"), other] {
+        std::fs::write(&file, &known).unwrap();
+        assert_eq!(log_in(&client, json!({"hosts": here(&sshd)})).await.is_ok(), known.contains(&own), "{known}");
+    }
+}
+
+#[tokio::test]
+async fn names_lead_to_no_key_in_another_directory() {
+    let Some(sshd) = Sshd::start() else { return };
+    std::fs::create_dir(sshd.at("keys")).unwrap();
+    std::fs::write(sshd.at("ssh_config"), format!("IdentityFile {}/%r", sshd.at("keys").display())).unwrap();
+    let given = object(json!({"hosts": here(&sshd), "username": "../key"}));
+    let route = SshClient::new(options(&sshd)).destinations(&given, None, "e").await.unwrap().remove(0).route;
+    assert!(route.unwrap_err().to_string().contains("could misread"));
 }

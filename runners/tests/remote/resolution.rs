@@ -178,6 +178,7 @@ async fn names_never_reach_a_shell_with_special_characters() {
 async fn invalid_remote_parameters_are_named() {
     for (parameters, text) in [
         (json!({"hosts": " , "}), "No hosts specified to run action for action e."),
+        (json!({"hosts": "a as b, b"}), "Two different hosts are named \"b\""),
         (json!({"hosts": "a", "passphrase": "x"}), "passphrase should accompany private key material"),
         (json!({"hosts": "a", "private_key": "-----BEGIN RSA PRIVATE KEY-----\nx"}), "Invalid or unsupported key type"),
         (json!({"hosts": "a", "password": "p", "port": 70000}), "Invalid port 70000"),

@@ -1,5 +1,7 @@
 //! Kept connections.
 
+use std::time::Duration;
+
 use model::{Id, Status};
 use runners::remote::ssh::{Reuse, SshClient};
 use serde_json::json;
@@ -65,4 +67,26 @@ async fn lost_connections_are_replaced_and_no_command_is_repeated() {
     };
     tokio::join!(run("printf f >> ran; echo $$ > pid; sleep 20", Status::Failed), interrupt);
     assert_eq!(std::fs::read_to_string(sshd.at("ran")).unwrap(), "abcdef");
+}
+
+#[tokio::test]
+async fn idle_connections_and_old_logins_expire() {
+    let Some(sshd) = Sshd::start() else { return };
+    let client = SshClient::new(options(&sshd));
+    let route = route(&client, json!({"hosts": here(&sshd)}), None).await;
+    let skip = async |seconds| {
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(seconds)).await;
+        // The timers that are due fire before this one.
+        tokio::time::sleep(Duration::from_millis(5)).await;
+        tokio::time::resume();
+    };
+    for (logins, busy, idle) in [(1, 0, 40), (1, 0, 40), (1, 0, 61), (2, 3_601, 0), (3, 0, 0)] {
+        let connection = client.connect(&route, Reuse::OutsideWorkflows).await.unwrap();
+        connection.open_session().await.unwrap().close().await.unwrap();
+        assert_eq!(sshd.logins(), logins);
+        skip(busy).await;
+        client.keep(connection);
+        skip(idle).await;
+    }
 }

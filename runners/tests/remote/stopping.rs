@@ -5,10 +5,10 @@ use std::os::unix::fs::PermissionsExt;
 
 use model::{Id, Status};
 use serde_json::{Value, json};
-use test_support::sshd::{PASSWORD, Sshd, USER, output};
-use test_support::{is_alive, object};
+use test_support::sshd::{PASSWORD, Sshd, USER, drop_connection};
+use test_support::{eventually, is_alive, object, quick_or_full};
 
-use super::{bed, cancel, gone, here, pid_in};
+use super::{bed, cancel, here, pid_in};
 use crate::common::Bed;
 
 /// Ignores SIGTERM, and ends by itself once it finds the file `go`, or the test is over.
@@ -43,6 +43,15 @@ impl Host {
         (id, pid)
     }
 
+    /// Also drops the connection, and waits until the node has sent a command on a new one.
+    async fn start_and_disconnect(&self, more: &Value) -> (Id, String) {
+        let (id, pid) = self.start(more).await;
+        let commands = self.sshd.commands();
+        drop_connection(&pid);
+        eventually("the node is back", || async { (self.sshd.commands() > commands).then_some(()) }).await;
+        (id, pid)
+    }
+
     async fn result(&self, id: Id) -> Value {
         self.bed.result(&self.bed.completed(id).await.doc).await
     }
@@ -63,6 +72,7 @@ async fn root_processes_end_through_sudo_with_a_password() {
         let failing = json!({"sudo": true, "sudo_password": PASSWORD, "cmd": "id -un >>runs; cat - runs; false"});
         let (_, result) = host.bed.run("core.remote", host.parameters(&failing)).await;
         assert_eq!(result["127.0.0.1"]["stdout"], "root", "{result}");
+        assert!(!result.to_string().contains("password for"), "{result}");
         let wrong = host.parameters(&json!({"sudo": true, "sudo_password": "wrong"}));
         assert_eq!(host.bed.run("core.remote", wrong).await.0, Status::Failed);
     }
@@ -92,25 +102,47 @@ async fn process_beyond_the_rights_of_sudo_is_reported() {
     assert!(result["may_still_run"] == true && result["timeout"] == true, "{result}");
 }
 
-/// Kills the process of the test's sshd that serves the connection of this process.
-fn drop_connection(pid: &str) {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
-    if stat.contains("(sshd") {
-        output("kill", &["-KILL", pid]);
-    } else {
-        drop_connection(stat.split(' ').nth(3).unwrap());
+#[tokio::test(flavor = "multi_thread")]
+async fn dropped_connection_kills_nothing_and_the_execution_waits() {
+    let all = [(true, "use_pty"), (false, "use_pty"), (true, "!use_pty")];
+    for (sudo, defaults) in all.into_iter().take(quick_or_full(2, 3)) {
+        let Some(host) = Host::new("", "NOPASSWD: ALL", defaults).await else { return };
+        let (id, _) = host.start_and_disconnect(&json!({ "sudo": sudo })).await;
+        std::fs::write(host.sshd.at("go"), "").unwrap();
+        let result = &host.result(id).await["127.0.0.1"];
+        assert!(result["error"].as_str().unwrap().ends_with("has ended, with an unknown result."), "{result}");
+        assert!(host.sshd.at("finished").exists(), "sudo: {sudo}, {defaults}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn dropped_connection_kills_nothing_and_is_reported() {
-    for (sudo, defaults) in [(false, "use_pty"), (true, "!use_pty"), (true, "use_pty")] {
-        let Some(host) = Host::new("", "NOPASSWD: ALL", defaults).await else { return };
-        let (id, pid) = host.start(&json!({ "sudo": sudo })).await;
-        drop_connection(&pid);
-        assert_eq!(host.result(id).await["127.0.0.1"]["may_still_run"], true);
-        std::fs::write(host.sshd.at("go"), "").unwrap();
-        gone(&pid).await;
-        assert!(host.sshd.at("finished").exists(), "sudo: {sudo}, {defaults}");
+async fn disconnected_command_is_still_stopped_or_reported() {
+    let Some(host) = Host::new("", "NOPASSWD: ALL", "use_pty").await else { return };
+    let (canceled, pid) = host.start_and_disconnect(&json!({"sudo": true})).await;
+    cancel(&host.bed.services, canceled, "ana").await.unwrap();
+    assert!(host.result(canceled).await.get("may_still_run_on").is_none() && !is_alive(pid));
+
+    let (timed_out, pid) = host.start_and_disconnect(&json!({"timeout": 5})).await;
+    assert_eq!(host.bed.completed(timed_out).await.status, Status::Timeout);
+    assert!(!is_alive(pid));
+
+    let (locked_out, pid) = host.start(&json!({})).await;
+    std::fs::write(host.sshd.at("authorized"), "").unwrap();
+    drop_connection(&pid);
+    cancel(&host.bed.services, locked_out, "ana").await.unwrap();
+    assert_eq!(host.result(locked_out).await["may_still_run_on"], json!(["127.0.0.1"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn missing_directory_runs_nothing_and_commands_stop_in_any_login_shell() {
+    for shell in ["sh", "fish", "zsh"].into_iter().take(quick_or_full(1, 3)) {
+        let config = format!("ForceCommand exec {shell} -c \"$SSH_ORIGINAL_COMMAND\"");
+        let Some(host) = Host::new(&config, "NOPASSWD: ALL", "use_pty").await else { return };
+        for sudo in [false, true] {
+            let given = json!({"sudo": sudo, "cwd": host.sshd.at("missing"), "cmd": "true; echo reached"});
+            let (status, result) = host.bed.run("core.remote", host.parameters(&given)).await;
+            assert!(status == Status::Failed && !result.to_string().contains("\"reached"), "{shell}: {result}");
+            host.assert_stops(json!({ "sudo": sudo })).await;
+        }
     }
 }

@@ -173,6 +173,16 @@ impl Drop for Sshd {
     }
 }
 
+/// Kills the process of a test's sshd that serves the connection of this process.
+pub fn drop_connection(pid: &str) {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
+    if stat.contains("(sshd") {
+        output("kill", &["-KILL", pid]);
+    } else {
+        drop_connection(stat.split(' ').nth(3).unwrap());
+    }
+}
+
 pub fn keygen(file: &Path, kind: &str, passphrase: &str) {
     output("ssh-keygen", &["-q", "-t", kind, "-N", passphrase, "-C", "test", "-f", &file.to_string_lossy()]);
 }

@@ -27,21 +27,26 @@ async fn resolves_hosts(ansible: Ansible) -> Result<()> {
         .file("hosts.ini", &format!("{INVENTORY}c1 ansible_host=127.0.0.1 ansible_port={port} ansible_user={user}"))?;
     let input = |pattern: &str| json!({"inventory": file, "pattern": pattern, "env": {"PATH": path}});
     let found = bed.ends("core.inventory", input("canary,web,!web3")).await?;
-    let canary = format!("{user}@127.0.0.1:{port}");
+    let canary = format!("{user}@127.0.0.1:{port} as c1");
     let expected = json!({
         "hosts": ["c1", "web2", "web4", "old", "named", "box"],
         "addresses": [format!("127.0.0.1:{port}"), "127.0.0.2:2222", "web4", "[::1]:2223", "named.example.test", null],
-        "targets": [canary, "127.0.0.2:2222", "web4", "ana@[::1]:2223", "named.example.test", null],
+        "targets": [canary, "127.0.0.2:2222 as web2", "web4", "ana@[::1]:2223 as old", "named.example.test as named", null],
     });
     assert_eq!(found["result"]["result"], expected, "{found}");
 
     let remote = |hosts| json!({"hosts": hosts, "private_key": sshd.key(), "cmd": "id -un"});
     let ran = bed.ends("core.remote", remote(json!([canary]))).await?;
-    assert_eq!(ran["result"]["127.0.0.1"]["stdout"], *user, "{ran}");
+    assert_eq!(ran["result"]["c1"]["stdout"], *user, "{ran}");
+    for host in ["c1", "127.0.0.1"] {
+        assert_eq!(bed.api.get(&format!("/v1/executions?host={host}")).await?[0]["id"], ran["id"]);
+    }
 
-    for (pattern, reason) in
-        [("web:!canery", "canery"), ("undefined", "'missing' is undefined"), ("two", "invalid address")]
-    {
+    for (pattern, reason) in [
+        ("web:!canery", "no such host or group: canery"),
+        ("undefined", "'missing' is undefined"),
+        ("two", "invalid address"),
+    ] {
         let failed = bed.ends("core.inventory", input(pattern)).await?;
         assert!(failed["status"] == "failed" && text(&failed["result"]["stderr"]).contains(reason), "{failed}");
     }
@@ -49,11 +54,9 @@ async fn resolves_hosts(ansible: Ansible) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn inventory_of_debians_ansible_resolves_hosts() -> Result<()> {
-    resolves_hosts(Ansible::Debian12).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn inventory_of_current_ansible_resolves_hosts() -> Result<()> {
-    resolves_hosts(Ansible::Current).await
+async fn inventory_resolves_hosts() -> Result<()> {
+    for ansible in Ansible::tested() {
+        resolves_hosts(ansible).await?;
+    }
+    Ok(())
 }

@@ -4,9 +4,12 @@ use std::collections::HashSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, stream};
-use model::Object;
+use model::{Id, Object};
+use ring::digest::{SHA256, digest};
 use serde_json::Value;
 
 use super::SshClient;
@@ -20,6 +23,7 @@ use crate::runner::AttemptError;
 use crate::shell::execute::text;
 
 const MAX_CONCURRENT_LOOKUPS: usize = 8;
+const FINGERPRINT_BYTES: usize = 9;
 const MAX_HOPS: usize = 16;
 
 /// Host of an execution: its key in the result, and the route to it.
@@ -27,6 +31,26 @@ const MAX_HOPS: usize = 16;
 pub struct Destination {
     pub key: String,
     pub route: Result<Route, NoRoute>,
+}
+
+impl Destination {
+    /// Returns a digest that changes if the key leads to another machine or account. It can be stored: the route's names
+    /// may be secret.
+    pub fn fingerprint(&self, execution: Id) -> Option<String> {
+        let (mut hop, mut parts) = (self.route.as_ref().ok()?, vec![execution.to_string(), self.key.clone()]);
+        loop {
+            parts.push(hop.to_string());
+            match &hop.via {
+                Via::JumpHost(previous) => hop = previous.as_ref(),
+                Via::Command(line) => {
+                    parts.push(line.clone());
+                    break;
+                }
+                Via::Tcp(_) => break,
+            }
+        }
+        Some(BASE64_STANDARD.encode(&digest(&SHA256, parts.join("\n").as_bytes()).as_ref()[..FINGERPRINT_BYTES]))
+    }
 }
 
 /// A host to which no connection can be attempted.
@@ -127,7 +151,7 @@ fn port(parameters: &Object) -> Result<Option<u16>, AttemptError> {
 impl Planner<'_> {
     fn with_parameters(&self, target: Target) -> Target {
         let user = target.user.or_else(|| text(self.parameters, "username").map(str::to_owned));
-        Target { user, port: target.port.or(self.port), host: target.host }
+        Target { user, port: target.port.or(self.port), ..target }
     }
 
     fn route<'a>(&'a self, target: Target, role: Role<'a>, depth: usize) -> BoxFuture<'a, Result<Route, RouteError>> {
@@ -154,7 +178,7 @@ impl Planner<'_> {
                 credential,
                 trust: HostTrust {
                     alias: config.host_key_alias.clone(),
-                    files: paths(&config.known_hosts_files, &tokens)?,
+                    files: paths(&config.known_hosts_files, &tokens).unwrap_or_default(),
                 },
                 via: Via::Tcp(config.tcp),
             };
@@ -221,7 +245,7 @@ impl Planner<'_> {
                 .agent(config, tokens)?
                 .filter(|_| has_own || identities.is_empty() || config.identity_agent.is_some()),
             identities_only: config.identities_only && !identities.is_empty(),
-            certificates: paths(&config.certificate_files, tokens)?,
+            certificates: paths(&config.certificate_files, tokens).unwrap_or_default(),
             identities,
         };
         let own = self.key_files.credential(sources).await;
@@ -257,6 +281,9 @@ impl<'a> Role<'a> {
     }
 }
 
+/// Skips a path that can't be expanded, like a missing file. Fails if that leaves none.
 fn paths(files: &[String], tokens: &Tokens<'_>) -> Result<Vec<PathBuf>, ConfigError> {
-    files.iter().map(|file| tokens.path(file)).collect()
+    let (usable, others): (Vec<_>, Vec<_>) = files.iter().map(|file| tokens.path(file)).partition(Result::is_ok);
+    let chosen = if usable.is_empty() { others } else { usable };
+    chosen.into_iter().collect()
 }

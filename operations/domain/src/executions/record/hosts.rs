@@ -17,6 +17,9 @@ use crate::secrets::masking::{Masker, SecretTexts};
 use crate::services::catalog::Plan;
 use crate::{Result, Services};
 
+/// Precedes a second name for a host, as in `192.0.2.1 as web1`. Both are recorded.
+pub const LABEL_SEPARATOR: &str = " as ";
+
 /// Returns the texts that name hosts in the parameters, with masks for `secrets` and the values of secret parameters.
 pub fn in_parameters<'a>(
     plan: &Plan,
@@ -105,8 +108,12 @@ fn extended(known: Option<&Hosts>, texts: &[String], secrets: &SecretTexts) -> O
     // A name with a mask is no host. Masking comes first, because a secret may span several items.
     let masked = Vec::from_iter(texts.iter().map(|text| masker.mask_text(text)));
     let mut hosts = known.cloned().unwrap_or_default();
-    hosts.add(masked.iter().flat_map(|text| host_names(text)));
-    let listed: BTreeSet<String> = secrets.iter().flat_map(host_names).map(host_key).collect();
+    hosts.add(masked.iter().flat_map(|text| names(text)));
+    let listed: BTreeSet<String> = secrets.iter().flat_map(names).map(host_key).collect();
     hosts.retain(|name| masker.mask_text(name) == name && !listed.contains(&host_key(name)));
     (!hosts.names().is_empty()).then(|| Arc::new(hosts))
+}
+
+fn names(list: &str) -> impl Iterator<Item = &str> {
+    list.split(LABEL_SEPARATOR).flat_map(host_names)
 }

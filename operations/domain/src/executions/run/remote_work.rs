@@ -11,24 +11,15 @@ use model::execution::remote_work::{HOSTS_FIELD, RemoteWork};
 use model::{Execution, ExternalWork, Object, ResultValue, Timestamp, Versioned};
 use serde_json::json;
 
-use crate::executions::record::update::{require_attempt, set_result, update, update_known};
+use crate::executions::record::update::{require_attempt, set_result, update};
+use crate::executions::show::view;
 use crate::{DomainError, Result, Services};
 
 /// Time that a runner has to end the processes of a lost attempt.
 pub const STOP_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Adds hosts to those of a running attempt. Fails with [`DomainError::Superseded`] if it has ended.
-pub async fn record(services: &Services, claimed: &Versioned<Execution>, hosts: &BTreeSet<String>) -> Result<()> {
-    let recorded = update_known(services, claimed, |execution, _| {
-        require_attempt(execution, claimed)?;
-        execution.remote_work.get_or_insert_default().hosts.extend(hosts.iter().cloned());
-        Ok(())
-    });
-    recorded.await.map(drop)
-}
-
-/// Like [`record`], for a runner that knows which of its processes have ended.
-pub async fn replace(services: &Services, claimed: &Versioned<Execution>, work: &RemoteWork) -> Result<()> {
+/// Replaces the record of a running attempt. Fails with [`DomainError::Superseded`] if it has ended.
+pub async fn record(services: &Services, claimed: &Versioned<Execution>, work: &RemoteWork) -> Result<()> {
     let replaced = update(services, claimed.id, |execution, _| {
         require_attempt(execution, claimed)?;
         execution.remote_work = Some(Box::new(work.clone()));
@@ -67,6 +58,12 @@ pub fn name_hosts(execution: &mut Execution) {
     };
     result[HOSTS_FIELD] = json!(hosts);
     set_result(execution, result);
+}
+
+/// Returns an execution's unconfirmed hosts, with its secrets masked.
+pub async fn shown_hosts(services: &Services, execution: &Execution) -> Result<BTreeSet<String>> {
+    let hosts = view::mask_values(services, execution, json!(execution.unconfirmed_hosts())).await?;
+    Ok(serde_json::from_value(hosts).unwrap_or_default())
 }
 
 /// Adds a completed task's unconfirmed hosts to its workflow's. May be repeated.

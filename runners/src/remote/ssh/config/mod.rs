@@ -37,7 +37,7 @@ pub enum ConfigError {
     TimedOut,
     #[error("The ssh configuration has {0}, which isn't supported")]
     Unsupported(String),
-    #[error("The name {0:?} has characters that a command in the ssh configuration could misread")]
+    #[error("The name {0:?} has characters that a command or path in the ssh configuration could misread")]
     UnsafeName(String),
 }
 
@@ -71,7 +71,7 @@ pub async fn check_config(file: &Path) -> Result<usize, ConfigError> {
 }
 
 fn probe() -> Target {
-    Target { user: None, host: PROBE_HOST.to_owned(), port: None }
+    Target { user: None, host: PROBE_HOST.to_owned(), port: None, label: None }
 }
 
 impl Resolver {
@@ -111,6 +111,10 @@ impl Snapshot {
     pub async fn resolve(&self, target: &Target) -> Result<Arc<HostConfig>, ConfigError> {
         if self.can_run_commands {
             target.user.iter().chain([&target.host]).try_for_each(|name| tokens::require_inert(name))?;
+        }
+        // A file of comments needs no OpenSSH.
+        if self.main.lines_with("").all(|line| line.trim().is_empty()) {
+            return Ok(Arc::default());
         }
         let ask = async { Ok(Arc::new(HostConfig::parse(&openssh::settings(&self.main, target).await?)?)) };
         self.hosts.get_or_insert_async(target, Box::pin(ask)).await

@@ -28,7 +28,7 @@ impl Tokens<'_> {
     /// Expands a path, which may also have `~` and `${VARIABLE}`.
     pub fn path(&self, text: &str) -> Result<PathBuf, ConfigError> {
         let (mut path, mut rest) = (String::new(), text);
-        let expand = |text| expand(text, |token| self.remote(token).or_else(|| local(token)).map(Ok));
+        let expand = |text| expand(text, |token| self.remote(token).map(file_name).or_else(|| local(token).map(Ok)));
         while let Some((before, after)) = rest.split_once("${")
             && let Some((variable, after)) = after.split_once('}')
         {
@@ -51,6 +51,11 @@ impl Tokens<'_> {
             _ => return None,
         })
     }
+}
+
+/// Fails for a name that would lead to a key in another directory.
+fn file_name(name: String) -> Result<String, ConfigError> {
+    if name.contains('/') || name == ".." { Err(ConfigError::UnsafeName(name)) } else { Ok(name) }
 }
 
 fn local(token: char) -> Option<String> {
