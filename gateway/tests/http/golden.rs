@@ -239,8 +239,12 @@ impl Replay {
                         None => out.push(format!("{path}.{key} is missing ({value})")),
                     }
                 }
-                // Squall's errors also name the field that is wrong.
-                let is_own = |key: &str| ["field", "permission"].contains(&key) && theirs.contains_key("faultstring");
+                // Squall's errors also name the field that is wrong, and its executions their hosts.
+                let is_own = |key: &str| match key {
+                    "field" | "permission" => theirs.contains_key("faultstring"),
+                    "hosts" => theirs.contains_key("liveaction"),
+                    _ => false,
+                };
                 let more = ours.keys().filter(|key| !theirs.contains_key(*key) && !is_own(key));
                 out.extend(more.map(|key| format!("{path}.{key} is too much")));
             }
