@@ -103,7 +103,7 @@ fn can_block(policy: &Metadata, actions: &HashSet<&str>) -> bool {
     (policy.text("/policy_type") == domain::executions::wait::window::POLICY
         || policy.text("/parameters/action") == "cancel")
         && policy.content["enabled"] != false
-        && actions.iter().any(|action| covered == *action || model::Policy::pattern_covers(covered, action))
+        && actions.contains(covered)
 }
 
 /// Returns the actions that a workflow runs, directly or through others of the pack.

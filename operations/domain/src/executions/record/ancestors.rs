@@ -58,6 +58,12 @@ pub async fn is_in_cleanup(services: &Services, execution: &Execution) -> Result
         || ancestors(services, execution.parent).await?.iter().any(Ancestor::is_cleanup_task))
 }
 
+/// Returns the outermost of a task's ancestors to whose cleanup it belongs.
+pub(crate) fn cleaning_workflow<'a>(task: &Execution, above: &'a [Ancestor]) -> Option<&'a Ancestor> {
+    let outer = above.iter().rposition(Ancestor::is_cleanup_task).map(|level| level + 1);
+    above.get(outer.or(task.is_cleanup_task().then_some(0))?)
+}
+
 /// Returns the workflows above a task that can hold or stop it.
 ///
 /// A cleanup task, and everything below it, stops only when its own workflow has completed, or for a forced cancellation.

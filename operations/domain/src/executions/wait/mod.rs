@@ -4,6 +4,7 @@ pub mod affected;
 pub mod approval;
 pub mod approval_settings;
 pub mod choices;
+mod freeze;
 pub mod hold;
 pub mod inquiry;
 pub mod permits;

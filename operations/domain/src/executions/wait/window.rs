@@ -14,8 +14,7 @@ use model::{Execution, Id, Policy, Resource as _, Status, Timestamp};
 use serde_json::json;
 use store::{Condition, Query, StoreExt};
 
-use super::inquiry;
-use super::waits::signals;
+use super::freeze;
 use crate::access::rights;
 use crate::executions::record::update::{advance, set_result, update};
 use crate::executions::run::post_run::report_postponed_retry;
@@ -57,24 +56,29 @@ impl WindowPolicy {
     }
 }
 
-/// Returns the windows that apply to an execution. A wait starts nothing, and has none.
+/// Returns the windows that apply to an execution; none if all are open. A wait starts nothing, and has none.
 async fn windows_of(services: &Services, execution: &Execution) -> Result<Vec<WindowPolicy>> {
-    let mut windows = Vec::new();
+    let mut all = Vec::new();
     for policy in services.catalog.policies_of(&execution.action).await?.iter() {
-        if policy.is_window() && execution.wait.is_none() && !(policy.has_pattern() && changes_nothing(execution)) {
-            windows.push(WindowPolicy::parse(policy)?);
+        if policy.is_window() && execution.wait.is_none() {
+            all.push((policy.clone(), WindowPolicy::parse(policy)?));
+        }
+    }
+    // Exemptions cost reads, and a freeze is open on most days.
+    let (mut windows, now) = (Vec::new(), services.now());
+    let times = [now, execution.ready_at().max(now)];
+    if all.iter().all(|(_, parsed)| times.iter().all(|time| parsed.window.closed_until(*time).is_none())) {
+        return Ok(windows);
+    }
+    for (policy, parsed) in all {
+        if !policy.has_pattern() || !Box::pin(freeze::exempts(services, &policy, &parsed.window, execution)).await? {
+            windows.push(parsed);
         }
     }
     if !windows.is_empty() && Box::pin(is_overridden(services, execution)).await? {
         windows.clear();
     }
     Ok(windows)
-}
-
-/// Returns `true` for questions, signals and the listing of choices.
-fn changes_nothing(execution: &Execution) -> bool {
-    let runner = execution.runner_type.as_str();
-    inquiry::RUNNERS.contains(&runner) || runner == signals::RUNNER || execution.context.server.choices_for.is_present()
 }
 
 /// Returns `true` if the execution has an override whose user still has the permission.
