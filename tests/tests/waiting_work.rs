@@ -161,6 +161,11 @@ async fn start_is_refused_for_what_admission_would_refuse_now() -> Result<()> {
     assert!(site.st2("action delete db.deleted")?.contains(&refused[1].0));
     site.st2("action disable db.disabled")?;
     site.st2("key set db.hosts a")?;
+    site.write("squall.yaml", json!({"name": "site", "teams": [team(&[])]}))?;
+    let plan = site.st2("apply --dry-run")?;
+    for (right, id) in [("offers db.plain to web", &refused[0].0), ("lets bob run", &refused[4].0)] {
+        assert!(plan.lines().any(|line| line.contains(right) && line.contains(id)), "{plan}");
+    }
     site.put("/v1/teams/db", team(&[])).await?;
     site.st2("policy delete default.freeze")?;
     for (id, reason) in refused {
@@ -208,5 +213,58 @@ async fn all_windows_apply_and_a_secret_that_is_rotated_meanwhile_stays_masked()
         assert!(text.contains("********"), "{text}");
         assert!(!text.contains("second-password"), "{text}");
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn freeze_lets_rollbacks_and_alerts_through() -> Result<()> {
+    let site = Installation::start().await?;
+    let admin = &site.admin;
+    site.write_guarded("step")?;
+    std::fs::remove_file(site.source.path().join("policies/p.yaml"))?;
+    site.write("actions/unused.yaml", "{name: unused, runner_type: noop}")?;
+    site.write("actions/alert.yaml", "{name: alert, runner_type: orquesta, entry_point: workflows/alert.yaml}")?;
+    site.write("actions/workflows/alert.yaml", "{version: 1.0, tasks: {send: {action: core.noop}}}")?;
+    site.write(
+        "rules/r.yaml",
+        "{name: r, enabled: true, trigger: {type: core.st2.execution.failed}, action: {ref: db.alert}}",
+    )?;
+    site.st2("pack install .")?;
+    site.put("/v1/configs/db", json!({"site": "east"})).await?;
+    let flow = admin.run("db.flow", json!({})).await?;
+    site.delayed("core.wait").await;
+    assert!(site.st2("action delete db.unused")?.contains(&flow));
+    let mut policy = freeze("company", "*");
+    policy["parameters"]["action"] = json!("cancel");
+    admin.post("/v1/policies", &policy).await?;
+    admin.run("core.signal", json!({"name": "go"})).await?;
+    assert_eq!(admin.finished(&flow, TEST_TIMEOUT).await["status"], "canceled");
+    let steps = admin.get("/v1/executions?action=db.step").await?;
+    assert_eq!([&steps[1]["status"], &steps[0]["status"]], ["canceled", "succeeded"], "{steps}");
+    let sent = || async { admin.get("/v1/executions?action=db.alert&status=succeeded").await.ok()?.get(0).cloned() };
+    eventually("the alert is sent", TEST_TIMEOUT, sent).await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn task_says_that_it_waits_for_its_choices() -> Result<()> {
+    let site = Installation::start().await?;
+    site.write(
+        "actions/list.yaml",
+        "{name: list, runner_type: local-shell-cmd, parameters: {cmd: {default: sleep 60}}}",
+    )?;
+    site.write(
+        "actions/use.yaml",
+        "{name: use, runner_type: noop, parameters: {host: {type: string, choices: {action: db.list}}}}",
+    )?;
+    site.write("actions/flow.yaml", "{name: flow, runner_type: orquesta, entry_point: workflows/flow.yaml}")?;
+    site.write("actions/workflows/flow.yaml", "{version: 1.0, tasks: {t: {action: db.use, input: {host: a}}}}")?;
+    site.st2("pack install .")?;
+    site.admin.run("db.flow", json!({})).await?;
+    let reason = || async {
+        let tasks = site.admin.get("/v1/executions?action=db.use").await.ok()?;
+        site.admin.get(&format!("/v1/executions/{}/wait", tasks[0]["id"].as_str()?)).await.ok()
+    };
+    assert_eq!(eventually("the task is requested", TEST_TIMEOUT, reason).await["reason"], "choices");
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! The unfinished work that a removal or renaming affects.
 
-use model::{Execution, Resource, Status, Teams};
+use model::access::team::GROUP_PREFIX;
+use model::{Execution, Resource, Status, Team, Teams};
 use store::{Condition, Query, Store, StoreExt};
 
 use crate::executions::admit::recheck;
@@ -33,27 +34,36 @@ impl Removal<'_> {
 
     /// Lists the ids of the unfinished executions; `None` if there are none.
     async fn list(self, store: &dyn Store) -> Result<Option<String>> {
-        let query = self.narrow(unfinished::with_status(unfinished::statuses())).limit(MAX_COUNTED);
-        let ids = store.ids(Execution::COLLECTION, &query).await?;
-        let named = Vec::from_iter(ids.iter().take(MAX_NAMED).map(ToString::to_string)).join(", ");
-        Ok(match ids.len() {
-            0 => None,
-            1..=MAX_NAMED => Some(named),
-            count => Some(format!("{named} and {} more", count - MAX_NAMED)),
-        })
+        list(store, self.narrow(unfinished::with_status(unfinished::statuses()))).await
     }
 
     /// Names the unfinished executions, and says what becomes of them.
     pub async fn warning(self, services: &Services) -> Result<Option<String>> {
         let (kind, name, effect) = match self {
-            Self::Pack(pack) => ("pack", pack, "Those that haven't started fail. Its workflows can still clean up"),
+            Self::Pack(pack) => (
+                "pack",
+                pack,
+                "Those that haven't started fail. Its workflows can still clean up, but its rules no longer report failures",
+            ),
             Self::DroppedAction(action) => {
                 ("action", action, "Delayed ones fail, except tasks of workflows, which keep the action's policies")
             }
             Self::DeletedAction(action) => ("action", action, "Those that haven't started fail"),
         };
         let ids = self.list(&*services.store).await?;
-        Ok(ids.map(|ids| format!("The removed {kind} {name} has unfinished executions: {ids}. {effect}.")))
+        let mut parts = Vec::from_iter(
+            ids.map(|ids| format!("The removed {kind} {name} has unfinished executions: {ids}. {effect}.")),
+        );
+        if let Self::DeletedAction(action) = self
+            && let Some((pack, _)) = action.split_once('.')
+            && let others = unfinished::workflows().and(Condition::Ne("action", action.into()))
+            && let Some(ids) = list(&*services.store, Removal::Pack(pack).narrow(others)).await?
+        {
+            parts.push(format!(
+                "Pack {pack} has unfinished workflows: {ids}. They fail if they call {action}, even to clean up."
+            ));
+        }
+        Ok((!parts.is_empty()).then(|| parts.join(" ")))
     }
 
     /// Fails the executions that can't start after the removal. Any that it misses fail when their wait is over.
@@ -72,15 +82,63 @@ impl Removal<'_> {
     }
 }
 
-/// Names the unfinished executions of the packs that leave their teams.
+/// Lists the ids of some executions; `None` if there are none.
+async fn list(store: &dyn Store, query: Query) -> Result<Option<String>> {
+    let ids = store.ids(Execution::COLLECTION, &query.limit(MAX_COUNTED)).await?;
+    let named = Vec::from_iter(ids.iter().take(MAX_NAMED).map(ToString::to_string)).join(", ");
+    Ok(match ids.len() {
+        0 => None,
+        1..=MAX_NAMED => Some(named),
+        count => Some(format!("{named} and {} more", count - MAX_NAMED)),
+    })
+}
+
+/// Returns the rights that a change of a team withdraws, each with a query for the executions that may depend on it.
+fn withdrawn_rights(team: &Team, next: &Team) -> Vec<(String, Query)> {
+    let (mut withdrawn, all) = (Vec::new(), || unfinished::with_status(unfinished::statuses()));
+    for (action, recipients) in &team.offers {
+        for to in recipients.iter().filter(|to| !next.offers_to(to).any(|offered| offered == action)) {
+            withdrawn.push((format!("offers {action} to {to}"), Removal::DeletedAction(action).narrow(all())));
+        }
+    }
+    for pack in &team.packs {
+        for used in team.uses.iter().filter(|used| !next.uses.iter().any(|kept| kept.matches(used.as_str()))) {
+            withdrawn.push((format!("uses {used}"), Removal::Pack(pack).narrow(unfinished::workflows())));
+        }
+        let members = team.maintainers.iter().chain(&team.operators);
+        for member in members.filter(|name| !next.maintainers.contains(name) && !next.operators.contains(name)) {
+            let mut waiting = Removal::Pack(pack).narrow(unfinished::with_status(Status::NOT_STARTED));
+            if !member.starts_with(GROUP_PREFIX) {
+                waiting = waiting.and(Condition::Eq("user", member.as_str().into()));
+            }
+            withdrawn.push((format!("lets {member} run its actions"), waiting));
+        }
+    }
+    withdrawn
+}
+
+/// Names the unfinished executions of the packs that leave their teams, and those that may lose a right.
 pub async fn team_warnings(store: &dyn Store, before: &Teams, after: &Teams) -> Result<Vec<String>> {
     let mut warnings = Vec::new();
     for team in before.iter() {
+        for (right, query) in after.get(&team.name).map(|next| withdrawn_rights(team, next)).unwrap_or_default() {
+            if let Some(ids) = list(store, query).await? {
+                warnings.push(format!(
+                    "Team {} no longer {right}, which may affect unfinished executions: {ids}. Those that have started \
+                     continue, and work that needs this right to start fails.",
+                    team.name
+                ));
+            }
+        }
         for pack in &team.packs {
             let effect = match after.of_pack(pack) {
                 Some(next) if next.name == team.name => continue,
-                Some(next) => format!("They continue as team {}", next.name),
-                None => "Work that needs the team's rights fails, except for cleanups".to_owned(),
+                Some(next) => format!(
+                    "They continue as team {}, but approvals that name a role of team {} still require it",
+                    next.name, team.name
+                ),
+                None => "Until the pack has a team again, work that needs the team's rights fails, including cleanups"
+                    .to_owned(),
             };
             if let Some(ids) = Removal::Pack(pack).list(store).await? {
                 let team = &team.name;
