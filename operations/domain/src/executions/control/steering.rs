@@ -38,7 +38,7 @@ pub(super) async fn require_decide(services: &Services, user: &str, execution: &
 }
 
 /// Turns a denial into `false`.
-pub(super) fn is_granted(checked: Result<()>) -> Result<bool> {
+pub(crate) fn is_granted(checked: Result<()>) -> Result<bool> {
     match checked {
         Err(DomainError::Forbidden(_)) => Ok(false),
         checked => checked.map(|()| true),

@@ -10,6 +10,7 @@ use store::{Query, StoreExt};
 use crate::access::rights::limited;
 use crate::datastore::DatastoreCaller;
 use crate::executions::control::cancel::root_of;
+use crate::executions::control::steering::{is_granted, require_steer};
 use crate::executions::show::failure::{Failure, MAX_CAUSE_CHARS};
 use crate::executions::show::view;
 use crate::executions::wait::approval;
@@ -61,7 +62,10 @@ pub(crate) async fn reports_failure(services: &Services, execution: &Execution, 
         return Ok(false);
     }
     let may_hide_failure = status == Status::Canceled
-        && (execution.action_is_workflow || retried(execution).is_some() || execution.remote_work.is_some());
+        && (execution.action_is_workflow
+            || retried(execution).is_some()
+            || execution.remote_work.is_some()
+            || execution.is_called_by_other_team());
     let is_run =
         execution.parent.is_none() || (execution.is_called_from_outside() && services.supports(Feature::NESTED_ALERTS));
     let is_failed_run = (status.is_failed() || may_hide_failure) && is_run && !is_alert(execution);
@@ -99,12 +103,18 @@ pub(crate) async fn failure_trigger(services: &Services, execution: &Execution) 
                 let failure = Failure::read(services, &attempt).await?;
                 (cause, task) = (format!("{} (retry: {cause})", failure.cause), failure.task);
             }
+            None if is_cancellation && Box::pin(was_interrupted_by_caller(services, execution)).await? => {
+                cause = format!(
+                    "Canceled by the calling team {} after it had started",
+                    execution.calling_team().unwrap_or_default()
+                );
+            }
             None if is_cancellation && execution.remote_work.is_none() => return Ok(None),
             None => {}
         }
     }
-    let hosts = view::mask_values(services, execution, json!(execution.unconfirmed_hosts())).await?;
-    let cause = with_warning(&format!("{cause:.MAX_CAUSE_CHARS$}"), &BTreeSet::from_iter(texts(Some(&hosts))));
+    let hosts = super::remote_work::shown_hosts(services, execution).await?;
+    let cause = with_warning(&format!("{cause:.MAX_CAUSE_CHARS$}"), &hosts);
     let mut payload = json!({
         "execution_id": execution.id,
         "status": execution.status,
@@ -120,6 +130,14 @@ pub(crate) async fn failure_trigger(services: &Services, execution: &Execution) 
         payload["parent"] = json!(parent);
     }
     Ok(Some(instance(services, execution, failure_id(execution), FAILURE_TRIGGER, payload)))
+}
+
+/// Returns `true` if another team has canceled a team's run, which may have left a change half done.
+async fn was_interrupted_by_caller(services: &Services, run: &Execution) -> Result<bool> {
+    match run.context.cancelled_by.as_deref().filter(|_| run.attempt > 0 && run.is_called_by_other_team()) {
+        Some(user) => Ok(!is_granted(require_steer(services, user, run).await)?),
+        None => Ok(false),
+    }
 }
 
 /// For a policy's retry, returns the live action that failed.

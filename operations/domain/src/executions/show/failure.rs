@@ -10,6 +10,7 @@ use crate::executions::update;
 use crate::{DomainError, Result, Services};
 
 pub(crate) const MAX_CAUSE_CHARS: usize = 500;
+const CLEANUP_SECTIONS: [&str; 2] = ["on_failure", "finally"];
 /// Of a larger result, only a few errors of a workflow are parsed, without the results of their tasks.
 const MAX_PARSED_BYTES: u64 = 4 << 20;
 
@@ -41,27 +42,31 @@ impl Failure {
             return Ok(Self { cause: hidden.cause.clone(), task: hidden.task.clone(), is_cancellation: false });
         }
         let mut cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
-        if let Some(first @ 1..) = errors.iter().position(|error| error["cleanup"].is_string())
-            && let Some(line) = fault::line(&json!({"errors": [errors[first]]}))
-        {
-            let (section, width) = (errors[first]["cleanup"].as_str().unwrap_or_default(), MAX_CAUSE_CHARS / 2);
-            cause = format!("{cause:.width$} ({section}: {line})");
+        let later = Vec::from_iter(CLEANUP_SECTIONS.into_iter().filter_map(|section| {
+            let first = errors.iter().position(|error| error["cleanup"] == section).filter(|first| *first > 0)?;
+            Some(format!("{section}: {}", fault::line(&json!({"errors": [errors[first]]}))?))
+        }));
+        if !later.is_empty() {
+            let width = MAX_CAUSE_CHARS / (later.len() + 1) - " ()".len();
+            cause = later.iter().fold(format!("{cause:.width$}"), |cause, line| format!("{cause} ({line:.width$})"));
         }
         let task = errors.first().and_then(|error| error["task_id"].as_str()).unwrap_or_default().to_owned();
         Ok(Self { cause: format!("{cause:.MAX_CAUSE_CHARS$}"), task, is_cancellation })
     }
 }
 
-/// Returns a result with only the first error of the main tasks, and that of the cleanup.
+/// Returns a result with only the first error of the main tasks, and that of each section of the cleanup.
 fn first_errors(result: &Json) -> Value {
     let mut errors = result.get("errors").and_then(Json::into_items).unwrap_or_default();
     errors.retain(|error| error.get("recovered").is_none());
-    let first = |is_cleanup: bool| errors.iter().find(|error| error.get("cleanup").is_some() == is_cleanup);
+    let first = |section: Option<&str>| {
+        errors.iter().find(|error| error.get("cleanup").unwrap_or_default().into_value().as_str() == section)
+    };
     let abridge = |error: &Json| {
         let kept = ["message", "task_id", "data", "cleanup"].into_iter();
         kept.filter_map(|name| Some((name, error.get(name)?.into_value()))).collect::<Value>()
     };
-    json!({"errors": Vec::from_iter([false, true].into_iter().filter_map(first).map(abridge))})
+    json!({"errors": Vec::from_iter([None].into_iter().chain(CLEANUP_SECTIONS.map(Some)).filter_map(first).map(abridge))})
 }
 
 /// Records the failure that a canceled task hides in its workflow's execution. Must precede the workflow's
