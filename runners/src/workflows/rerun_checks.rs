@@ -24,6 +24,16 @@ use super::rerun::{GONE, Rerun, RerunPlan};
 /// Time after which a request leaves the checks to the re-run's runner.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Adds the tasks that a user may have meant to the error about an unknown one.
+fn explain(error: &ConductError, workflow: &WorkflowView) -> String {
+    const MAX_NAMED: usize = 50;
+    let names = std::collections::BTreeSet::from_iter(workflow.tasks.iter().map(|task| &*task.task));
+    if names.is_empty() || !matches!(error, ConductError::RerunRequest(_)) {
+        return error.to_string();
+    }
+    format!("{error}. Tasks that have run: {}.", Vec::from_iter(names.into_iter().take(MAX_NAMED)).join(", "))
+}
+
 impl Workflows {
     /// Returns the reason why a requested re-run can't succeed, if one is known.
     pub(super) async fn rerun_refusal(&self, execution: &Execution) -> Option<String> {
@@ -55,7 +65,7 @@ impl Workflows {
         }
         let (tasks, before) = (self.instances(head.id, rerun).await?, budget::Budget::mark());
         if let Some(mut conductor) = load_conductor(&*self.state, head).await? {
-            conductor.rerun(Some(&tasks)).map_err(|error| HandoffError::refused(&error.to_string()))?;
+            conductor.rerun(Some(&tasks)).map_err(|error| HandoffError::refused(&explain(&error, &current)))?;
         }
         before.refund();
         self.require_same_variables(&runs, &current, rerun).await?;
