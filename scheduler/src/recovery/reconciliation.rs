@@ -59,11 +59,19 @@ async fn timed_round(services: &Services, next_full_round: &mut Instant) -> Resu
         *next_full_round = Instant::now();
         return Ok(Duration::ZERO);
     }
+    let now = Instant::now();
     if is_full {
-        *next_full_round = Instant::now() + (began.elapsed() * WAITING_PAUSE_FACTOR).min(MAX_PAUSE);
+        *next_full_round = now + time_to_full_round(now - began);
     }
-    let wait = began.elapsed() * PAUSE_FACTOR + listing * WAITING_PAUSE_FACTOR;
-    Ok(wait.min(next_full_round.saturating_duration_since(Instant::now())).max(INTERVAL))
+    Ok(time_to_round(now - began, listing, next_full_round.saturating_duration_since(now)))
+}
+
+fn time_to_full_round(spent: Duration) -> Duration {
+    (spent * WAITING_PAUSE_FACTOR).min(MAX_PAUSE)
+}
+
+fn time_to_round(spent: Duration, listing: Duration, to_full_round: Duration) -> Duration {
+    (spent * PAUSE_FACTOR + listing * WAITING_PAUSE_FACTOR).min(to_full_round).max(INTERVAL)
 }
 
 async fn waiting_workflows(services: &Services) -> Result<HashSet<Id>> {
@@ -99,4 +107,17 @@ async fn round(services: &Services, skipped: &HashSet<Id>) -> Result<bool> {
         }
     }
     Ok(has_repaired)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn slow_rounds_postpone_a_full_one_by_ten_minutes_at_most() {
+        let minute = Duration::from_secs(60);
+        assert_eq!(time_to_full_round(minute), 10 * minute);
+        assert_eq!(time_to_round(minute, minute, 3 * minute), 3 * minute);
+        assert_eq!(time_to_round(minute, minute, Duration::ZERO), INTERVAL);
+    }
 }
