@@ -8,6 +8,7 @@ use api::inquiries::{
 };
 use auth::{Permission, Target};
 use domain::DomainError;
+use domain::executions::admit::reveal_values;
 use domain::executions::show::view;
 use domain::executions::wait::approval::{self, Decision};
 use domain::executions::wait::inquiry::{self, Inquiry};
@@ -66,7 +67,7 @@ impl Handler for ListInquiries {
         }
         // Isolation doesn't apply: the person who is asked is seldom the one who runs the workflow.
         let show = move |ctx: Arc<RequestContext>, row: Versioned<Execution>| async move {
-            let asked = masked(&masker(&ctx, &row).await?, inquiry::read(ctx.services(), &row).await?);
+            let asked = shown(&ctx, &row, inquiry::read(ctx.services(), &row).await?).await?;
             Ok(match shows_rows {
                 true => InquiryEntry::Row(Box::new(with_origin(&ctx, &row, asked).await?)),
                 false => InquiryEntry::Plain(Box::new(asked.into_api(row.id))),
@@ -106,7 +107,7 @@ pub(super) async fn answerable(ctx: &RequestContext, limit: usize) -> Result<Vec
     while rows.len() < limit
         && let Some(execution) = pages.next_row::<Execution>().await?
     {
-        let asked = masked(&masker(ctx, &execution).await?, inquiry::read(ctx.services(), &execution).await?);
+        let asked = shown(ctx, &execution, inquiry::read(ctx.services(), &execution).await?).await?;
         rows.extend(Some(with_origin(ctx, &execution, asked).await?).filter(|row| row.may_answer));
     }
     Ok(rows)
@@ -137,7 +138,7 @@ impl Handler for GetInquiry {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<api::inquiries::Inquiry>> {
         let (execution, asked) = waiting(&ctx, &self.id).await?;
-        Response::json(&masked(&masker(&ctx, &execution).await?, asked).into_api(execution.id))
+        Response::json(&shown(&ctx, &execution, asked).await?.into_api(execution.id))
     }
 }
 
@@ -188,12 +189,18 @@ async fn masker(ctx: &RequestContext, execution: &Execution) -> Result<Masker> {
     Ok(view::masked_parameters(ctx.services(), execution).await?.1)
 }
 
-/// Masks the secrets in a question. The runner has already masked the title and details of an approval.
-fn masked(masker: &Masker, mut asked: Inquiry) -> Inquiry {
-    if asked.approval.is_none() {
-        asked.schema = model::resource::to_object(&masker.mask(asked.schema.into()));
+/// Returns a question as the caller may see it. The runner has already masked the title and details of an approval.
+async fn shown(ctx: &RequestContext, execution: &Execution, mut asked: Inquiry) -> Result<Inquiry> {
+    let masker = masker(ctx, execution).await?;
+    match &mut asked.approval {
+        None => asked.schema = model::resource::to_object(&masker.mask(asked.schema.into())),
+        Some(approval) if !execution.consents().is_empty() && ctx.identity.can_use(Permission::PackView) => {
+            Box::pin(reveal_values(ctx.services(), execution, &ctx.identity.user, &mut approval.details)).await?;
+            approval.details = masker.mask_text(&approval.details);
+        }
+        Some(_) => {}
     }
-    asked
+    Ok(asked)
 }
 
 async fn decide(ctx: &RequestContext, id: &str, decision: Decision) -> Result<Response<Approval>> {

@@ -27,8 +27,9 @@ pub async fn build(
 ) -> Result<Vec<u8>, AttemptError> {
     let pack = &run.action.pack;
     let file = run.entry_file(pack_directory)?;
-    let config = pack_config::pack_config_with(run.services, pack, &run.principal(), run.external_secrets).await?;
-    domain::executions::admit::renewal::require_unchanged(run.services, run.execution).await?;
+    let fixed = domain::executions::admit::settings::for_start(run.services, run.execution).await?;
+    let user = run.principal();
+    let config = fixed.apply(pack_config::pack_config_with(run.services, pack, &user, run.external_secrets)).await?;
     let secrets = pack_config::config_secrets(run.services, pack, &config).await?;
     run.secrets.lock().extend(&secrets);
     let options = &run.host.options.python;

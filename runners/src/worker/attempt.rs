@@ -315,8 +315,6 @@ async fn attempt(
     let parameters =
         until_store_answers(&stop, || plan.attempt_parameters(&shared.services, claimed, external, &paths)).await;
     let (parameters, decrypted) = parameters.ok_or_else(lost)??;
-    let check = || executions::admit::renewal::require_unchanged(&shared.services, claimed);
-    until_store_answers(&stop, check).await.ok_or_else(lost)??;
     if plan.is_workflow() {
         let store = || Box::pin(executions::record::secrets::store_texts(&shared.services, claimed.id, &decrypted));
         until_store_answers(&stop, store).await.ok_or_else(lost)??;

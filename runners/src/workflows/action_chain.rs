@@ -1,6 +1,7 @@
 //! Beginning of workflows of `action-chain`.
 
 use domain::access::rights;
+use domain::executions::admit::settings;
 use domain::executions::run::workflow_config::workflow_config;
 use model::texts;
 use serde_json::{Value, json};
@@ -60,7 +61,10 @@ async fn begin(run: &mut Attempt<'_>, definition: Definition, authors: &[String]
         parameters: std::mem::take(&mut run.parameters.action),
         context: execution.context.to_object(),
         parent: parent.to_object(),
-        config: workflow_config(run.services, execution, authors).await?,
+        config: settings::for_start(run.services, execution)
+            .await?
+            .apply(workflow_config(run.services, execution, authors))
+            .await?,
         has_limited_authors: !authors.is_empty(),
         requires_keys: run.execution.behavior.requires_keys,
         display_published: run.parameters.runner.get("display_published") != Some(&Value::Bool(false)),

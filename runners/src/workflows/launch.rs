@@ -50,6 +50,7 @@ pub(super) async fn admit_task(
         task_input: nested.cloned().unwrap_or_default(),
         pinned: Some(action.pinned),
         former_action: action.former,
+        settings: order.settings,
     };
     match admit(services, task.into()).await {
         Ok(admitted) => Ok(Ok(admitted)),

@@ -123,6 +123,7 @@ fn order(parent: Id, name: &str, action: &str) -> ChildExecutionRequest {
         chain: None,
         again: None,
         cleanup: None,
+        settings: None,
         mistral: None,
     }
 }

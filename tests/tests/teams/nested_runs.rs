@@ -131,3 +131,94 @@ async fn work_follows_its_pack_to_a_renamed_team() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn cancellation_by_the_caller_alerts_the_owner_and_notifies_the_caller() -> Result<()> {
+    let teams = with_offer().await?;
+    let Teams { admin, ana, zoe, .. } = &teams;
+    let mut action = admin.get("/v1/actions/db.run").await?;
+    action["notify"] = json!({"on-complete": {"routes": ["chat"]}});
+    expect(admin, 200, "PUT /actions/db.run", action).await?;
+    let receivers = [
+        ("db", ana, "execution.failed"),
+        ("zebra", zoe, "generic.actiontrigger"),
+        ("zebra", zoe, "generic.notifytrigger"),
+    ];
+    for (number, (pack, _, trigger)) in receivers.iter().enumerate() {
+        let rule = json!({
+            "pack": pack, "name": format!("r{number}"), "enabled": true, "trigger": {"type": format!("core.st2.{trigger}")},
+            "criteria": {"trigger.action_ref": {"type": "equals", "pattern": "db.run"}}, "action": {"ref": "core.noop"},
+        });
+        create(admin, "/rules", rule).await?;
+    }
+    let outer = zoe.run("zebra.run", json!({"notify": ["work"]})).await?;
+    first_id(ana, "/inquiries").await;
+    expect(zoe, 200, &format!("DELETE /executions/{outer}"), Value::Null).await?;
+    for (number, (pack, api, _)) in receivers.iter().enumerate() {
+        first_id(api, &format!("/ruleenforcements?rule_ref={pack}.r{number}")).await;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn pause_of_the_owner_outlasts_that_of_the_caller() -> Result<()> {
+    let teams = with_offer().await?;
+    let Teams { ana, zoe, node, .. } = &teams;
+    let (outer, nested) = start(&teams).await?;
+    let is_paused = |run: &Value| run["status"] == "paused";
+    for (api, id) in [(ana, &nested), (zoe, &outer)] {
+        expect(api, 200, &format!("PUT /executions/{id}"), json!({"status": "pausing"})).await?;
+        wait_until(api, &format!("/executions/{id}"), is_paused).await;
+    }
+    approve(ana).await?;
+    expect(zoe, 200, &format!("PUT /executions/{outer}"), json!({"status": "resuming"})).await?;
+    wait_until(zoe, &format!("/executions/{outer}"), |run| run["status"] != "resuming").await;
+
+    let renamed = json!({"name": "data", "packs": ["db"], "maintainers": ["ana"], "offers": {"db.run": ["zebra"]}});
+    super::write(&node.data_dir.join("rbac"), &json!({"teams/db.yaml": renamed}))?;
+    let mut apply = tokio::process::Command::new(e2e::binary("squall"));
+    let output =
+        apply.args(["rbac", "apply", "--data-dir"]).arg(&node.data_dir).env_remove("ST2_API_URL").output().await?;
+    let warning = String::from_utf8(output.stderr)?;
+    assert!(warning.contains(&nested) && warning.contains("a role of team db"), "{warning}");
+
+    assert_eq!(ana.get(&format!("/v1/executions/{nested}/wait")).await?["paused_by"], "ana");
+    expect(ana, 200, &format!("PUT /executions/{nested}"), json!({"status": "resuming"})).await?;
+    assert!(has_cleaned_up(zoe, &outer).await?);
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_the_owner_sees_the_values_of_a_changed_setting() -> Result<()> {
+    let teams = with_offer().await?;
+    let Teams { ana, zoe, .. } = &teams;
+    let (outer, nested) = {
+        let tasks = json!({
+            "ok": {"action": "core.approve", "input": {"title": "Go?"}, "next": [{"do": "go"}]}, "go": {"action": "core.noop"},
+        });
+        let files = json!({
+            "pack/pack.yaml": pack_manifest("db", "1.0.0"),
+            "pack/config.schema.yaml": {"target": {"type": "string", "default": "staging"}},
+            "pack/actions/run.yaml": {"name": "run", "runner_type": "orquesta", "entry_point": "workflows/run.yaml"},
+            "pack/actions/workflows/run.yaml": {"version": 1.0, "tasks": tasks},
+        });
+        st2(ana, "pack install ./pack", &files).await?;
+        start(&teams).await?
+    };
+    expect(ana, 200, "PUT /configs/db", json!({"target": "production"})).await?;
+    approve(ana).await?;
+    let renewal = format!("/v1/inquiries/{}", first_id(ana, "/inquiries").await);
+    let shown = ana.get_raw(&renewal).await?.text;
+    assert!(shown.contains("staging") && shown.contains("production"), "{shown}");
+    let mut seen = String::new();
+    for path in [
+        renewal,
+        "/v1/inquiries".to_owned(),
+        format!("/v1/executions?parent={nested}"),
+        format!("/v1/executions/{outer}"),
+    ] {
+        seen += &zoe.get_raw(&path).await?.text;
+    }
+    assert!(seen.contains("Setting") && !seen.contains("staging") && !seen.contains("production"), "{seen}");
+    Ok(())
+}

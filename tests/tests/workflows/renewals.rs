@@ -1,4 +1,4 @@
-//! What was approved is what runs. Otherwise it asks again, and shows what changed.
+//! Approved work runs as it was approved. Otherwise it asks again, and shows what changed.
 
 use anyhow::{Result, ensure};
 use e2e::eventually;
@@ -31,6 +31,31 @@ tasks:
   tidy: {action: shop.patch}
 finally: [tidy]
 ";
+const LOGIN: &str = "
+name: login
+runner_type: python-script
+entry_point: login.py
+parameters:
+  step: {type: string}
+  to: {type: string, default: '{{ config_context.target }}'}
+  password: {type: string, default: '{{ config_context.password }}'}
+";
+const LOGIN_SCRIPT: &str = "
+from st2common.runners.base_action import Action
+
+class Login(Action):
+    def run(self, step, to, password):
+        print(step, to, self.config['target'], password[0] + self.config['password'][0], end='')
+";
+const ROLLOUT: &str = "
+version: 1.0
+tasks:
+  ok: {action: core.approve, input: {title: 'Go?'}, next: [{when: <% succeeded() %>, do: a}]}
+  a: {action: shop.login, input: {step: a <% config(target) %>}, next: [{when: <% succeeded() %>, do: b}]}
+  b: {action: shop.login, input: {step: b <% config(target) %>}}
+  undo: {action: shop.login, input: {step: undo <% config(target) %>}}
+on_failure: [undo]
+";
 const ASK: &str = "version: 1.0\ntasks: {ok: {action: core.ask, next: [do: go]}, go: {action: shop.patch}}";
 
 /// Installs the pack `shop`, whose script prints `word`.
@@ -40,7 +65,9 @@ fn install(bed: &Bed, word: &str, edition: u8) -> Result<()> {
     write(&pack, "config.schema.yaml", "target: {type: string}\npassword: {type: string, secret: true}\n")?;
     write(&pack, "actions/patch.yaml", PATCH)?;
     write(&pack, "actions/patch.sh", &format!("#!/bin/sh\necho {word} $1\n"))?;
-    for (name, definition) in [("deploy", DEPLOY), ("ask", ASK)] {
+    write(&pack, "actions/login.yaml", LOGIN)?;
+    write(&pack, "actions/login.py", LOGIN_SCRIPT)?;
+    for (name, definition) in [("deploy", DEPLOY), ("rollout", ROLLOUT), ("ask", ASK)] {
         let action = format!("{{name: {name}, runner_type: orquesta, entry_point: workflows/{name}.yaml}}");
         write(&pack, &format!("actions/{name}.yaml"), &action)?;
         write(&pack, &format!("actions/workflows/{name}.yaml"), definition)?;
@@ -152,7 +179,7 @@ async fn undone_change_still_asks_for_tasks_that_have_read_it() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cleanup_of_a_canceled_workflow_has_its_own_question() -> Result<()> {
+async fn cleanup_of_a_canceled_workflow_keeps_the_approved_settings() -> Result<()> {
     let bed = shop().await?;
     let id = asking(&bed, "shop.deploy").await?;
     configure(&bed, "production", "first-secret").await?;
@@ -160,8 +187,7 @@ async fn cleanup_of_a_canceled_workflow_has_its_own_question() -> Result<()> {
     let [obsolete] = pending(&bed).await;
     bed.set(&id, "canceled").await?;
     bed.becomes(&obsolete, "canceled").await;
-    decide_on(&bed, "cleanup (finally)", "approve").await?;
-    assert_eq!(printed(&bed, &id, "canceled").await?, ["old production"]);
+    assert_eq!(printed(&bed, &id, "canceled").await?, ["old staging"]);
     Ok(())
 }
 
@@ -176,8 +202,7 @@ async fn policy_keeps_the_revision_and_covers_immutable_defaults() -> Result<()>
     install(&bed, "new", 1)?;
     configure(&bed, "production", "second-secret").await?;
     open_window(&bed).await?;
-    decide_on(&bed, CHANGE, "approve").await?;
-    assert_eq!(bed.api.finished(&id, TEST_TIMEOUT).await["result"]["stdout"], "old production");
+    assert_eq!(bed.api.finished(&id, TEST_TIMEOUT).await["result"]["stdout"], "old staging");
     Ok(())
 }
 
@@ -268,5 +293,65 @@ async fn nested_tasks_name_the_approver_of_a_change() -> Result<()> {
     for task in listed(&bed, "/v1/executions?action=shop.patch", 2, |_| true).await {
         assert_eq!(task["approved_by"], json!(["st2admin", "ana"]));
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn tasks_and_their_rollback_use_the_values_that_were_approved() -> Result<()> {
+    let bed = shop().await?;
+    add_policy(&bed, "shop.login", "window", closed("delay")).await?;
+    let id = asking(&bed, "shop.rollout").await?;
+    decide(&bed, "approve").await?;
+    listed(&bed, "/v1/executions?action=shop.login", 1, |_| true).await;
+    configure(&bed, "production", "second-secret").await?;
+    open_window(&bed).await?;
+    decide_on(&bed, CHANGE, "reject").await?;
+    let on = |target: &str| ["a", "undo"].map(|step| format!("{step} {target} {target} {target} ss"));
+    assert_eq!(printed(&bed, &id, "failed").await?, on("staging"));
+
+    // The change is undone while its question is open.
+    let id = asking(&bed, "shop.rollout").await?;
+    configure(&bed, "third", "second-secret").await?;
+    decide(&bed, "approve").await?;
+    pending::<1>(&bed).await;
+    configure(&bed, "production", "second-secret").await?;
+    decide_on(&bed, r#"from "production" to "third""#, "approve").await?;
+    decide_on(&bed, r#"from "third" to "production""#, "reject").await?;
+    assert_eq!(printed(&bed, &id, "failed").await?, on("third"));
+
+    let id = asking(&bed, "shop.rollout").await?;
+    let removed = bed.api.st2(bed.dir.path()).args(["pack", "remove", "shop"]).output()?;
+    assert!(format!("{removed:?}").contains("no longer report failures"), "{removed:?}");
+    decide(&bed, "approve").await?;
+    assert_eq!(printed(&bed, &id, "failed").await?, on("production")[1..]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn changed_cleanup_asks_for_each_section_and_the_alert_names_both() -> Result<()> {
+    let bed = shop().await?;
+    let definition = "
+version: 1.0
+tasks: {ok: {action: core.approve, input: {title: Go}, next: [do: go]}, go: {action: shop.patch}, undo: {action: shop.patch},
+  unlock: {action: shop.patch}}
+on_failure: [undo]
+finally: [unlock]
+";
+    bed.workflow("outer", "orquesta", json!({}), definition).await?;
+    let action = json!({"ref": "core.echo", "parameters": {"message": "{{ trigger.cause }}"}});
+    let rule =
+        json!({"name": "alert", "enabled": true, "trigger": {"type": "core.st2.execution.failed"}, "action": action});
+    bed.api.post("/v1/rules", &rule).await?;
+    let id = asking(&bed, "default.outer").await?;
+    install(&bed, "new", 1)?;
+    decide(&bed, "approve").await?;
+    for title in ["Go", "(on_failure) Go", "(finally) Go"] {
+        assert_eq!(decide(&bed, "reject").await?["approval"]["title"], format!("Changed since approval: {title}"));
+    }
+    let cause = text(&listed(&bed, "/v1/executions?action=core.echo", 1, |_| true).await[0]["parameters"]["message"]);
+    assert!(cause.contains("(on_failure: ") && cause.contains("(finally: "), "{cause}");
+    let mistyped =
+        bed.api.call(Method::POST, &format!("/v1/executions/{id}/re_run"), Some(&json!({"tasks": ["og"]}))).await?;
+    assert!(mistyped.text.contains("Tasks that have run: go, ok, undo, unlock."), "{mistyped:?}");
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! Rendering of templates, with datastore keys that are fetched as needed.
 
+pub mod fixed_settings;
 pub mod pack_config;
 
 use budget::Budget;

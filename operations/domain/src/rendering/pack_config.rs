@@ -1,10 +1,13 @@
 //! Configuration of packs, as their actions and sensors see it.
 
+use std::sync::Arc;
+
 use futures::future::BoxFuture;
 use model::schema::{MASK, item_schema, property_schemas};
-use model::{FormerSecrets, Object, PackBehavior};
+use model::{Config, FormerSecrets, Object, PackBehavior};
 use serde_json::{Value, json};
 
+use super::fixed_settings::{FixedSettings, with_secrets};
 use crate::access::acting::principal_of_pack;
 use crate::datastore::DatastoreCaller;
 use crate::secrets::declared::mask_config;
@@ -36,7 +39,7 @@ pub(crate) async fn config_references(services: &Services, pack: &str) -> Result
 
 /// Returns the keys of a configuration that contain secret references, with their stored values or defaults.
 pub(crate) async fn keys_with_references(services: &Services, pack: &str) -> Result<Object> {
-    let (config, schema) = (services.catalog.config(pack).await?, services.catalog.config_schema(pack).await?);
+    let (config, schema) = (stored_config(services, pack).await?, services.catalog.config_schema(pack).await?);
     let none = Object::new();
     let values = config.as_ref().map_or(&none, |config| &config.values);
     Ok(select_references(values, schema.as_ref().map_or(&none, |schema| &schema.attributes)))
@@ -103,7 +106,7 @@ pub async fn masked_config(services: &Services, pack: &str, user: &str, authors:
 /// Returns the stored settings and the defaults, unrendered and with secrets masked. Returns `None` if nothing says which
 /// are secret, because the pack isn't registered.
 pub(crate) async fn masked_settings(services: &Services, pack: &str) -> Result<Option<Object>> {
-    let mut values = services.catalog.config(pack).await?.map(|config| config.values.clone()).unwrap_or_default();
+    let mut values = stored_config(services, pack).await?.map(|config| config.values.clone()).unwrap_or_default();
     match services.catalog.config_schema(pack).await? {
         Some(schema) => fill_defaults(&mut values, &schema.attributes),
         None if services.catalog.pack(pack).await?.is_none() => return Ok(None),
@@ -121,7 +124,7 @@ pub(crate) async fn without_secrets(services: &Services, pack: &str, settings: &
 }
 
 /// Removes masked members, so that a template that reads one fails instead of passing the mask on.
-fn remove_masked(value: &mut Value) {
+pub(super) fn remove_masked(value: &mut Value) {
     match value {
         Value::Object(members) => {
             members.retain(|_, member| member != MASK);
@@ -132,9 +135,25 @@ fn remove_masked(value: &mut Value) {
     }
 }
 
+/// Returns the unrendered configuration, with the [`FixedSettings`] that are in effect.
+async fn stored_config(services: &Services, pack: &str) -> Result<Option<Arc<Config>>> {
+    let config = services.catalog.config(pack).await?;
+    let Some(fixed) = FixedSettings::in_effect(pack) else { return Ok(config) };
+    let current = config.as_ref().map(|config| config.values.clone()).unwrap_or_default();
+    let hidden = Box::pin(masked(services, pack, &current)).await?.into();
+    let mut values = model::resource::to_object(&with_secrets(&fixed.body, &current.clone().into(), &hidden));
+    // Defaults aren't templates, so they are added after the rendering.
+    let mut defaults = Object::new();
+    if let Some(schema) = services.catalog.config_schema(pack).await? {
+        fill_defaults(&mut defaults, &schema.attributes);
+    }
+    values.retain(|name, value| current.contains_key(name) || defaults.get(name) != Some(&*value));
+    Ok(Some(Arc::new(Config { id: fixed.id, pack: pack.to_owned(), values })))
+}
+
 async fn render_config(at: Place<'_>) -> Result<Object> {
     let Place { services, pack, .. } = at;
-    let config = services.catalog.config(pack).await?;
+    let config = stored_config(services, pack).await?;
     let schema = services.catalog.config_schema(pack).await?;
     let attributes = schema.map(|schema| schema.attributes.clone()).unwrap_or_default();
     let values = config.map(|config| config.values.clone()).unwrap_or_default();

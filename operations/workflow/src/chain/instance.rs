@@ -327,6 +327,7 @@ impl Chain {
             chain: Some(Box::new(ChainLink { node: node.shown(), notify, silent })),
             again: None,
             cleanup: None,
+            settings: None,
             mistral: None,
         }));
     }
@@ -453,7 +454,7 @@ impl WorkflowInstance for Chain {
                     self.distrust_result(current.node.clone());
                 }
             }
-            MessageBody::CanceledByPolicy { .. } => {}
+            MessageBody::CanceledByPolicy { .. } | MessageBody::UnconfirmedHosts { .. } => {}
             MessageBody::Held => {
                 if self.status == Status::Pausing && self.awaited().contains(&source) {
                     self.status = Status::Paused;

@@ -61,6 +61,15 @@ impl Effects {
         orders.flatten().collect()
     }
 
+    /// Sets [`ChildExecutionRequest::settings`] in the requests of the current step.
+    pub(super) fn record_settings(&mut self, settings: Option<Id>) {
+        for effect in &mut self.unstored {
+            if let Effect::Launch(order) = effect {
+                order.settings = settings;
+            }
+        }
+    }
+
     pub fn push(&mut self, effect: Effect) {
         self.unstored.push(effect);
     }
@@ -174,6 +183,9 @@ pub struct ChildExecutionRequest {
     /// Set for cleanup tasks, which start even while the workflow is being canceled.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cleanup: Option<CleanupSection>,
+    /// Snapshot of the pack's settings, if the step that computed the input has read them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<Id>,
 }
 
 impl ChildExecutionRequest {

@@ -62,8 +62,9 @@ pub trait WorkflowHost: Send + Sync + Debug {
     }
 
     /// Returns the pack's configuration for the workflow with this initial context, or the reason why there is none.
-    async fn pack_config(&self, _context: &Object) -> Result<Result<Object, String>, HostError> {
-        Ok(Ok(Object::new()))
+    /// A cleanup may get another one than the main tasks.
+    async fn pack_config(&self, _context: &Object, _is_cleanup: bool) -> Result<Result<PackConfig, String>, HostError> {
+        Ok(Ok(PackConfig::default()))
     }
 
     /// Decrypts a secret value of the datastore.
@@ -87,6 +88,13 @@ pub struct NestedWorkflow {
     pub id: Id,
     /// Set if it is part of the outer workflow's cleanup, and a user has paused it.
     pub holds_cleanup: bool,
+}
+
+#[derive(Debug, Default, PartialEq)]
+pub struct PackConfig {
+    pub values: Object,
+    /// Identifies the settings to the host, in [`ChildExecutionRequest::settings`].
+    pub snapshot: Option<Id>,
 }
 
 /// Temporary error of the system around the engine.
@@ -113,7 +121,8 @@ pub struct StepKeys<'a> {
     /// By the name of their signal.
     callback_urls: HashMap<String, KeyLookup>,
     missing_callbacks: Mutex<BTreeSet<String>>,
-    config: Option<Result<Object, String>>,
+    config: Option<Result<PackConfig, String>>,
+    has_cleanup_config: bool,
     is_config_missing: AtomicBool,
     /// Number of keys that were fetched.
     count: usize,
@@ -127,26 +136,38 @@ impl<'a> StepKeys<'a> {
             callback_urls: HashMap::new(),
             missing_callbacks: Mutex::default(),
             config: None,
+            has_cleanup_config: false,
             is_config_missing: AtomicBool::new(false),
             count: 0,
         }
     }
 
+    /// Returns the snapshot of the settings, if the step has read them.
+    pub fn settings(&self) -> Option<Id> {
+        self.config.as_ref()?.as_ref().ok()?.snapshot
+    }
+
     /// Fetches the keys that the last evaluation has missed, for the user that is named in the context. Returns `false`
-    /// if there were none.
-    pub async fn fetch_missing(&mut self, context: impl FnOnce() -> Object) -> Result<bool> {
+    /// if there were none. An evaluation that has reached the cleanup needs the cleanup's configuration.
+    pub async fn fetch_missing(&mut self, is_cleanup: bool, context: impl FnOnce() -> Object) -> Result<bool> {
         let missing = self.keys.take_missing();
         let signals = std::mem::take(self.missing_callbacks.get_mut());
         let is_config_missing = std::mem::take(self.is_config_missing.get_mut());
         if missing.is_empty() && signals.is_empty() && !is_config_missing {
-            return Ok(false);
+            // Only now is it certain that no missing key has led to the cleanup.
+            if !is_cleanup || self.config.is_none() || std::mem::replace(&mut self.has_cleanup_config, true) {
+                return Ok(false);
+            }
+            let context = context();
+            let of_cleanup = self.host.pack_config(&context, true).await?;
+            return Ok(self.config.replace(of_cleanup) != self.config);
         }
         if self.count + missing.len() + signals.len() > MAX_KEYS {
             return Err(EngineError::TooManyKeys);
         }
         let context = context();
         if is_config_missing {
-            self.config = Some(self.host.pack_config(&context).await?);
+            self.config = Some(self.host.pack_config(&context, false).await?);
         }
         for signal in signals {
             let url = self.host.callback_url(&context, &signal).await?;
@@ -177,7 +198,7 @@ impl KeySource for StepKeys<'_> {
 
     fn pack_config(&self) -> ConfigLookup<'_> {
         match &self.config {
-            Some(Ok(values)) => ConfigLookup::Values(values),
+            Some(Ok(config)) => ConfigLookup::Values(&config.values),
             Some(Err(reason)) => ConfigLookup::Refused(reason),
             None => {
                 self.is_config_missing.store(true, Ordering::Relaxed);

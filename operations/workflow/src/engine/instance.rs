@@ -24,6 +24,10 @@ pub trait WorkflowInstance: Debug + Send + Sync {
 
     fn status(&self) -> Status;
 
+    fn has_begun_cleanup(&self) -> bool {
+        false
+    }
+
     /// Returns `true` if the workflow's only execution is a `core.wait`, so that its next step is probably far off.
     fn is_dormant(&self) -> bool {
         false

@@ -50,7 +50,7 @@ pub use effect::{
     ChainLink, ChildExecutionRequest, ControlOperation, ControlRequest, Effect, Effects, StatusReport, Timer,
 };
 pub use error::EngineError;
-pub use host::{DatastoreValues, HostError, LaunchOutcome, NestedWorkflow, WorkflowHost};
+pub use host::{DatastoreValues, HostError, LaunchOutcome, NestedWorkflow, PackConfig, WorkflowHost};
 pub use imported::{ImportedTask, ImportedWorkflow};
 pub use instance::{MISTRAL, WorkflowInstance};
 pub use mistral_rows::mistral_rerun_refusal;
@@ -155,12 +155,13 @@ impl Engine {
         let mut instance = loop {
             before.refund();
             let started = budget::wait::compute(|| start(&begin, Env { keys: &keys, now })).await;
-            if !keys.fetch_missing(|| context(&begin)).await? {
+            if !keys.fetch_missing(started.has_begun_cleanup(), || context(&begin)).await? {
                 break started;
             }
         };
         // The instance has its own copy of the inputs, which may be large.
         drop(begin);
+        instance.effects().record_settings(keys.settings());
         let changes = instance::changes(&mut *instance, 1, now)?;
         let (id, launches) = (instance.identity().id, changes.launches.clone());
         changes.delayed.iter().for_each(|(due, _)| self.alarm.set(*due));
@@ -394,11 +395,12 @@ impl Engine {
                 return Err(limit.into());
             }
             // With keys missing, the instance has failed for a wrong reason, so it is loaded again.
-            if !keys.fetch_missing(|| instance.context()).await? {
+            if !keys.fetch_missing(instance.has_begun_cleanup(), || instance.context()).await? {
                 break (instance, size);
             }
             before.refund();
         };
+        instance.effects().record_settings(keys.settings());
         if self.host.has_diverged(&instance.effects().orders()).await? {
             return Err(EngineError::Diverged);
         }

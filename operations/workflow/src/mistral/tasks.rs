@@ -110,6 +110,7 @@ impl Instance {
             chain: None,
             again: None,
             cleanup: None,
+            settings: None,
             mistral: Some(self.invocations[task.route as usize].workflow.as_str().into()),
         };
         self.running.insert(id, ActiveExecution { caller, ad_hoc, output, waits: None });

@@ -134,7 +134,11 @@ async fn release_all(services: &Services, guarded: Id, approval: &Execution) -> 
         let (query, mut after) = (unfinished::with_status(unfinished::statuses()).and(in_trace), None);
         let before = budget::Budget::mark();
         while let Some(mut page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
-            page.retain(|task| task.id != guarded && task.consents().iter().any(|consent| consent.holder == guarded));
+            page.retain(|task| {
+                task.id != guarded
+                    && !is_renewal(task)
+                    && task.consents().iter().any(|consent| consent.holder == guarded)
+            });
             affected.extend(page.iter().map(|task| task.id));
             before.refund();
         }

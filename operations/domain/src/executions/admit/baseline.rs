@@ -9,6 +9,7 @@ use serde_json::json;
 use store::Query;
 
 use super::AdmittedExecution;
+use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::{masked_settings, without_secrets};
 use crate::{DomainError, Feature, Result, Services};
 
@@ -26,6 +27,9 @@ pub(super) async fn all_packs(services: &Services) -> Result<Vec<String>> {
 
 /// Returns the current settings of a registered pack, without the secret ones.
 pub(super) async fn settings(services: &Services, pack: &str) -> Result<Option<Arc<ResourceSnapshot>>> {
+    if let Some(fixed) = FixedSettings::in_effect(pack) {
+        return Ok(Some(fixed));
+    }
     let Some(settings) = masked_settings(services, pack).await? else { return Ok(None) };
     Ok(Some(Arc::new(ResourceSnapshot::new(without_secrets(services, pack, &settings).await?))))
 }

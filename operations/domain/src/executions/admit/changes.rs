@@ -4,10 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::execution::coverage::{Consent, PackState};
 use model::resource::to_object;
-use model::{Execution, Id};
+use model::{Execution, Id, Object, ResourceSnapshot};
 use serde_json::{Value, json};
 
 use super::baseline::{self, pack_of};
+use super::{consents, settings};
+use crate::executions::record::ancestors::is_in_cleanup;
+use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::{is_hidden_from, without_secrets};
 use crate::services::catalog::Plan;
 use crate::{Result, Services};
@@ -19,38 +22,81 @@ const MAX_SHOWN_CHARS: usize = 1_000;
 /// Sentences without secrets, by a digest of the deciders, the subject and its new value.
 pub(super) type Changes = BTreeMap<Id, String>;
 
-/// Returns the changes since an approval that affect an execution, including those that were accepted.
+/// Returns the changes since an approval that affect an execution, and the new settings of the packs that they concern.
+/// Changes of code include those that were accepted.
 pub(super) async fn find(
     services: &Services,
     execution: &Execution,
     holder: &Execution,
     consent: &Consent,
-) -> Result<Changes> {
+) -> Result<(Changes, FixedSettings)> {
     let mut comparison = Comparison { services, execution, consent, changes: Changes::new() };
-    let mut packs = BTreeSet::from([pack_of(execution)]);
+    let (mut packs, mut changed) = (BTreeSet::from([pack_of(execution)]), FixedSettings::default());
     // The holder was approved with the parameters that it has.
     if execution.id != holder.id {
         packs.extend(execution.calling_pack());
     }
     comparison.compare_code(holder).await?;
     for pack in packs {
-        comparison.compare_settings(pack).await?;
+        let used = match settings::admitted(services, execution, pack).await? {
+            Some(id) => Some(baseline::snapshot(services, id).await?),
+            // Its tasks will get the current settings.
+            None if execution.action_is_workflow => baseline::settings(services, pack).await?,
+            None => None,
+        };
+        let Some(used) = used else { continue };
+        let approved = settings::history(services, holder.consents(), consent, pack).await?;
+        // Settings that were replaced before its admission don't count.
+        let replaced = settings::history(services, execution.consents(), consent, pack).await?.len().saturating_sub(1);
+        if !approved.get(replaced..).unwrap_or_default().contains(&used.id)
+            && !is_in_cleanup(services, execution).await?
+            && comparison.compare_settings(pack, &approved, &used).await?
+        {
+            changed.0.insert(pack.to_owned(), used);
+        }
     }
-    Ok(comparison.changes)
+    Ok((comparison.changes, changed))
 }
 
-/// Returns the changes of these packs' settings since an approval.
+/// Returns the changes of these packs' settings since some approvals were last renewed.
 pub(super) async fn in_settings(
     services: &Services,
     execution: &Execution,
-    consent: &Consent,
+    given: &[Consent],
     packs: &BTreeSet<&str>,
-) -> Result<Changes> {
-    let mut comparison = Comparison { services, execution, consent, changes: Changes::new() };
-    for pack in packs {
-        comparison.compare_settings(pack).await?;
+) -> Result<BTreeSet<String>> {
+    let mut sentences = BTreeSet::new();
+    for consent in &consents::originals(given) {
+        let mut comparison = Comparison { services, execution, consent, changes: Changes::new() };
+        for pack in packs {
+            let Some(current) = baseline::settings(services, pack).await? else { continue };
+            let approved = settings::history(services, given, consent, pack).await?;
+            comparison.compare_settings(pack, &approved, &current).await?;
+        }
+        sentences.extend(comparison.changes.into_values());
     }
-    Ok(comparison.changes)
+    Ok(sentences)
+}
+
+/// Adds the values that the details of a renewal omit, for the packs that a user may view.
+pub async fn reveal_values(services: &Services, renewal: &Execution, user: &str, details: &mut String) -> Result<()> {
+    let coverage = renewal.coverage.as_deref().filter(|coverage| !coverage.renews.is_empty());
+    let Some((id, consent)) = coverage.and_then(|known| known.baseline.zip(known.consents.first())) else {
+        return Ok(());
+    };
+    for pack in to_object(&baseline::snapshot(services, id).await?.body).keys() {
+        if !is_hidden_from(services, pack, &[user]).await?
+            && let Some(new) = settings::admitted(services, renewal, pack).await?
+        {
+            let old = settings::history(services, renewal.consents(), consent, pack).await?.pop();
+            for change in
+                SettingChange::between(services, pack, old, &*baseline::snapshot(services, new).await?).await?
+            {
+                *details = details.replacen(&change.describe(pack, false), &change.describe(pack, true), 1);
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Returns `true` if a question about an execution may quote a pack's settings. Its requester reads the question too, and
@@ -111,37 +157,42 @@ impl Comparison<'_> {
         Ok(())
     }
 
-    async fn compare_settings(&mut self, pack: &str) -> Result<()> {
-        let services = self.services;
-        let approved = self.approved(pack).await?.and_then(|state| state.settings);
-        let mut used = Vec::from_iter(baseline::settings(services, pack).await?);
-        // Its parameters were rendered with these, even if the change has been undone since.
-        if let Some(own) = self.execution.coverage.as_ref().and_then(|coverage| coverage.baseline)
-            && self.execution.id != self.consent.holder
-            && let Some(PackState { settings: Some(admitted), .. }) = baseline::pack_state(services, own, pack).await?
-        {
-            used.push(baseline::snapshot(services, admitted).await?);
+    /// Returns `true` if the settings differ from the last of the approved ones.
+    async fn compare_settings(&mut self, pack: &str, approved: &[Id], used: &ResourceSnapshot) -> Result<bool> {
+        let can_quote = can_quote_settings(self.services, self.execution, pack).await?;
+        let changes = SettingChange::between(self.services, pack, approved.last().copied(), used).await?;
+        for change in &changes {
+            // The return to an earlier value is a change of its own.
+            let version = json!([self.consent.holder, self.consent.approval, approved.len(), used.id]);
+            self.add(&json!([pack, change.name, version]), change.describe(pack, can_quote));
         }
-        used.retain(|settings| Some(settings.id) != approved);
-        if used.is_empty() {
-            return Ok(());
-        }
-        // A setting may have become secret since it was recorded.
-        let old = match approved {
-            Some(id) => {
-                without_secrets(services, pack, &to_object(&baseline::snapshot(services, id).await?.body)).await?
-            }
-            None => json!({}),
+        Ok(!changes.is_empty())
+    }
+}
+
+struct SettingChange {
+    name: String,
+    old: String,
+    new: String,
+}
+
+impl SettingChange {
+    async fn between(services: &Services, pack: &str, old: Option<Id>, new: &ResourceSnapshot) -> Result<Vec<Self>> {
+        let old = match old {
+            Some(id) => to_object(&baseline::snapshot(services, id).await?.body),
+            None => Object::new(),
         };
-        let can_quote = can_quote_settings(services, self.execution, pack).await?;
-        for settings in used {
-            let new = without_secrets(services, pack, &to_object(&settings.body)).await?;
-            for (name, old, new) in differences("", &old, &new) {
-                let values = if can_quote { format!(" from {} to {}", quote(old), quote(new)) } else { String::new() };
-                self.add(&json!([pack, name, new]), format!("Setting {name:?} of pack \"{pack}\" changed{values}."));
-            }
-        }
-        Ok(())
+        // A setting may have become secret since it was recorded.
+        let old = without_secrets(services, pack, &old).await?;
+        let new = without_secrets(services, pack, &to_object(&new.body)).await?;
+        let found = differences("", &old, &new).into_iter();
+        Ok(found.map(|(name, old, new)| Self { name, old: quote(old), new: quote(new) }).collect())
+    }
+
+    fn describe(&self, pack: &str, has_values: bool) -> String {
+        let Self { name, old, new } = self;
+        let values = if has_values { format!(" from {old} to {new}") } else { String::new() };
+        format!("Setting {name:?} of pack \"{pack}\" changed{values}.")
     }
 }
 

@@ -2,8 +2,13 @@
 //!
 //! A policy's approval covers the execution behind it. A task's approval covers the later tasks of its workflow, and of the
 //! workflows above it that act as the same team. Tasks inherit the consents of their workflow.
+//!
+//! A [renewal](super::renewal) of settings adds a version of each consent of its deciders. That has the same approval and
+//! holder, and a baseline with only the packs whose settings have changed.
 
-use model::execution::coverage::Consent;
+use std::collections::BTreeSet;
+
+use model::execution::coverage::{Consent, Coverage};
 use model::{Execution, Id, Status};
 use serde_json::json;
 use store::StoreExt;
@@ -28,12 +33,49 @@ pub(super) async fn admit_task(services: &Services, workflow: &Execution, task: 
         inquiry::RUNNER | waits::RUNNER => return Ok(()),
         _ if workflow.consents().is_empty() => return Ok(()),
         _ => {
-            execution.coverage.get_or_insert_default().consents = workflow.consents().to_vec();
+            execution.coverage.get_or_insert_default().consents = Box::pin(renewed(services, workflow)).await?;
             execution.add_approvers(&workflow.approved_by);
             vec![pack_of(workflow).to_owned(), pack_of(execution).to_owned()]
         }
     };
     Box::pin(baseline::attach(services, task, packs)).await
+}
+
+fn is_version_of(one: &Consent, other: &Consent) -> bool {
+    (one.approval, one.holder) == (other.approval, other.holder)
+}
+
+/// Returns a consent and its renewals, in order.
+pub(super) fn versions(all: &[Consent], consent: &Consent) -> Vec<Consent> {
+    all.iter().filter(|other| is_version_of(other, consent)).copied().collect()
+}
+
+/// Returns the consents without their renewals.
+pub(super) fn originals(all: &[Consent]) -> Vec<Consent> {
+    let mut seen = BTreeSet::new();
+    all.iter().filter(|consent| seen.insert((consent.approval, consent.holder))).copied().collect()
+}
+
+/// Returns the consents of a workflow, with the renewals that the workflows above it have got since its admission.
+pub(super) async fn renewed(services: &Services, workflow: &Execution) -> Result<Vec<Consent>> {
+    let mut all = Vec::new();
+    for known in Vec::from_iter(workflow.consents().chunk_by(|one, other| one.holder == other.holder)) {
+        let id = known[0].holder;
+        let holder = if id == workflow.id { None } else { services.store.read::<Execution>(id).await? };
+        let latest = holder.as_ref().map_or(known, |holder| holder.consents());
+        all.extend(latest.iter().filter(|new| known.iter().any(|old| is_version_of(old, new))));
+    }
+    Ok(all)
+}
+
+/// Adds the versions that a renewal gives to the consents of `holder`, unless it has them.
+fn add_versions(coverage: &mut Coverage, holder: Id, renewal: &Coverage) {
+    let Some((baseline, renewed)) = renewal.baseline.zip(renewal.consents.first()) else { return };
+    if !renewal.renews.is_subset(&coverage.accepted) && coverage.consents.len() < MAX_CONSENTS {
+        let mut own = originals(&coverage.consents);
+        own.retain(|consent| consent.holder == holder && consent.deciders == renewed.deciders);
+        coverage.consents.extend(own.into_iter().map(|consent| Consent { baseline, ..consent }));
+    }
 }
 
 /// Returns a digest of those who decide an approval for `holder`.
@@ -60,7 +102,7 @@ pub(crate) async fn record(services: &Services, approval: &Execution) -> Result<
         }
         next = holder.parent.filter(|_| !is_by_policy);
         let consent = |baseline| Consent { approval: approval.id, holder: id, deciders, baseline, is_by_policy };
-        let consent = subject.baseline.map(consent);
+        let consent = subject.baseline.filter(|_| subject.renews.is_empty()).map(consent);
         Box::pin(update(services, id, |holder, _| {
             let has_new_approver = holder.add_approvers(approval::approver(approval).as_slice());
             let coverage = holder.coverage.get_or_insert_default();
@@ -70,6 +112,7 @@ pub(crate) async fn record(services: &Services, approval: &Execution) -> Result<
             {
                 coverage.consents.push(new);
             }
+            add_versions(coverage, id, subject);
             coverage.accepted.extend(&subject.renews);
             Ok(has_new_approver || coverage.consents.len() + coverage.accepted.len() > known)
         }))

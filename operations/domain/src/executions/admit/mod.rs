@@ -52,6 +52,8 @@ mod recursion;
 pub mod renewal;
 mod repeat;
 mod request;
+pub(crate) mod secret_defaults;
+pub mod settings;
 mod task;
 pub mod untrusted;
 
@@ -61,6 +63,7 @@ use store::Batch;
 
 pub use self::admitted::{AdmittedExecution, submit};
 pub use self::call::{Call, Requester};
+pub use self::changes::reveal_values;
 pub use self::firing::RuleFiring;
 pub use self::history::{generations, workflow_behind};
 pub use self::inquiry_settings::fractional_ttl;
@@ -89,7 +92,8 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
     Box::pin(async move {
         let entitled = recheck::entitled_users(services, &work).await?;
         let files = input_files::FileScope::of(&work);
-        let workflow = if let Work::Task(task) = &work { Some(task.parent) } else { None };
+        let (workflow, read) =
+            if let Work::Task(task) = &work { (Some(task.parent), task.settings) } else { (None, None) };
         let is_rerun = matches!(work, Work::Rerun(_));
         let request = match work {
             Work::Call(call) => call.into_request(services).await?,
@@ -99,21 +103,22 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
             Work::Retry(retry) => Box::pin(retry.into_request(services)).await?,
         };
         let continuation = request.continuation.clone();
-        let mut admitted = prepare::prepare(services, request).await?;
+        let fixed = settings::for_admission(services, &request, workflow, read).await?;
+        let mut admitted = fixed.clone().apply(prepare::prepare(services, request)).await?;
         if is_rerun {
             Box::pin(repeat::require_valid(services, &admitted)).await?;
         }
         admitted.execution.admitted_for = entitled;
         files.admit(services, &mut admitted).await?;
         if let Some(workflow) = workflow.filter(|_| admitted.failure.is_none()) {
-            consents::admit_task(services, workflow, &mut admitted).await?;
+            fixed.clone().apply(consents::admit_task(services, workflow, &mut admitted)).await?;
         }
         if admitted.failure.is_none() && admitted.execution.continued().is_some() {
             Box::pin(reapproval::add_approvals(services, &mut admitted)).await?;
         }
         if admitted.failure.is_none() {
             if let Some(policy) = approval_policy::find(services, &admitted.execution.action).await? {
-                Box::pin(approval_policy::add_approval(services, &policy, &mut admitted, continuation)).await?;
+                fixed.apply(approval_policy::add_approval(services, &policy, &mut admitted, continuation)).await?;
             }
             window::admit(services, &mut admitted.execution).await?;
         }

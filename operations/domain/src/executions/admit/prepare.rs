@@ -13,7 +13,7 @@ use model::{Execution, Id, Object, PackBehavior, PinnedRevisions, PoolName, Stat
 use serde_json::Value;
 
 use super::live_parameters::live_parameters;
-use super::{AdmittedExecution, ExecutionRequest, Origin, inquiry_settings};
+use super::{AdmittedExecution, ExecutionRequest, Origin, inquiry_settings, secret_defaults};
 use crate::executions::admit::authorship::author_of_action;
 use crate::executions::admit::deferred_defaults::DeferredDefaults;
 use crate::executions::admit::draft;
@@ -93,6 +93,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     let pool_vars = if request.pool.is_template() { request.vars.clone() } else { model::JsonMap::new() };
     let deferred = DeferredDefaults::find(services, &plan, &request.parameters).await?;
     deferred.check_request(&plan, &mut request.parameters, &request.untrusted)?;
+    let from_secrets = secret_defaults::find(services, &plan, &request.parameters).await?;
     let plan = deferred.relax(plan);
     let files = super::input_files::set_aside(&plan, &mut request.parameters);
     let rendered = match request.origin {
@@ -150,6 +151,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     };
     let mut admitted = build(services, &plan, request, parameters, pool, failure)?;
     if admitted.failure.is_none() {
+        secret_defaults::record(services, &mut admitted.execution, from_secrets)?;
         choices::admit(services, &plan, &mut admitted.execution, on_miss).await?;
     }
     Ok(admitted)

@@ -111,9 +111,8 @@ pub(super) async fn add_approvals(services: &Services, rerun: &mut AdmittedExecu
     for (id, mut question) in questions {
         let execution = &rerun.execution;
         let packs = history.definitions.keys().map(Definition::pack).chain([pack_of(execution)]).collect();
-        for consent in take_consents(services, execution, question.approval, &mut former).await? {
-            question.reasons.extend(changes::in_settings(services, execution, &consent, &packs).await?.into_values());
-        }
+        let given = take_consents(services, execution, question.approval, &mut former).await?;
+        question.reasons.extend(changes::in_settings(services, execution, &given, &packs).await?);
         let request = approval_request(services, execution, question).await?;
         let approval = awaited_approvals::prepare_with_baseline(services, execution, id, request).await?;
         awaited_approvals::add(services, rerun, approval)?;

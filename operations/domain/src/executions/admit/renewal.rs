@@ -13,18 +13,23 @@ use model::{Execution, Id, Object, Policy, Status};
 use store::{Batch, StoreExt};
 
 use super::changes::{self, Changes};
-use super::{AdmittedExecution, ExecutionRequest, approval_policy, awaited_approvals, consents, repeat, submit};
+use super::{
+    AdmittedExecution, ExecutionRequest, approval_policy, awaited_approvals, baseline, consents, repeat, submit,
+};
 use crate::executions::StoredExecution;
 use crate::executions::record::update::{advance, change_stored, set_error, update};
 use crate::executions::wait::approval_settings::MAX_TITLE_CHARS;
 use crate::executions::wait::{approval, inquiry};
+use crate::rendering::fixed_settings::FixedSettings;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result, Services};
+
+const NEW_SETTINGS: &str = "Earlier tasks keep the old settings. The cleanup uses the new ones only if you approve.";
 
 /// An approval that an execution lacks.
 enum Gap {
     Policy(Arc<Policy>),
-    Changes { holder: Box<Execution>, consent: Consent, changes: Changes },
+    Changes { holder: Box<Execution>, consent: Consent, changes: Changes, settings: FixedSettings },
 }
 
 /// Fails with [`DomainError::Superseded`] if an execution lacks an approval. It then waits for that, or has failed.
@@ -48,16 +53,6 @@ pub(crate) async fn ask_early(services: &Services, execution: &Execution) -> Res
     }
 }
 
-/// Fails if the settings that an attempt has just read may differ from those with which it was claimed.
-pub async fn require_unchanged(services: &Services, claimed: &Execution) -> Result<()> {
-    // The tasks of a workflow are checked themselves, and external work has begun already.
-    if claimed.consents().is_empty() || claimed.action_is_workflow || claimed.external.is_some() {
-        return Ok(());
-    }
-    let Some(Gap::Changes { changes, .. }) = Box::pin(find_changes(services, claimed)).await? else { return Ok(()) };
-    Err(DomainError::Invalid(format!("Not started, because its approval no longer covers it.\n{}", list(&changes))))
-}
-
 async fn find_gap(services: &Services, execution: &Execution) -> Result<Option<Gap>> {
     if !execution.status.is_unclaimed() || !execution.awaited_approvals.is_empty() || approval::is_guard(execution) {
         return Ok(None);
@@ -76,11 +71,11 @@ async fn find_changes(services: &Services, execution: &Execution) -> Result<Opti
     for consents in execution.consents().chunk_by(|one, other| one.holder == other.holder) {
         let holder = read(services, consents[0].holder).await?;
         accepted.extend(holder.coverage.iter().flat_map(|coverage| &coverage.accepted));
-        for consent in consents {
-            let mut changes = changes::find(services, execution, &holder, consent).await?;
+        for consent in consents::originals(consents) {
+            let (mut changes, settings) = changes::find(services, execution, &holder, &consent).await?;
             changes.retain(|digest, _| !accepted.contains(digest));
             if !changes.is_empty() {
-                return Ok(Some(Gap::Changes { holder, consent: *consent, changes }));
+                return Ok(Some(Gap::Changes { holder, consent, changes, settings }));
             }
         }
     }
@@ -123,8 +118,8 @@ async fn ask(services: &Services, execution: StoredExecution) -> Result<StoredEx
             approval_policy::question(services, &policy, &execution, None, execution.continuation.clone()).await?,
             true,
         ),
-        Some(Gap::Changes { holder, consent, changes }) => {
-            (question(services, &execution, &holder, &consent, changes).await?, false)
+        Some(Gap::Changes { holder, consent, changes, settings }) => {
+            (question(services, &execution, &holder, &consent, changes, settings).await?, false)
         }
     };
     let Some(approval) = submit(services, vec![question], Batch::new()).await?.pop() else { return Ok(execution) };
@@ -158,6 +153,7 @@ async fn question(
     holder: &Execution,
     consent: &Consent,
     changes: Changes,
+    settings: FixedSettings,
 ) -> Result<AdmittedExecution> {
     let former = read(services, consent.approval).await?;
     let asked = inquiry::read(services, &former).await?;
@@ -176,9 +172,13 @@ async fn question(
     };
     let cleanup = cleanup_section(services, execution, holder.id).await?;
     let mut lines = vec![list(&changes), format!("\nWaiting to start: {}", execution.action)];
+    if !settings.0.is_empty() && execution.id != holder.id {
+        lines.push(NEW_SETTINGS.to_owned());
+    }
     lines.extend(cleanup.iter().map(|section| format!("This is part of the workflow's cleanup ({section}).")));
     lines.extend((!details.is_empty()).then(|| format!("\nDetails of the earlier approval:\n{details}")));
-    let title = format!("Changed since approval: {title}");
+    let section = cleanup.as_ref().map(|section| format!("({section}) ")).unwrap_or_default();
+    let title = format!("Changed since approval: {section}{title}");
     let parameters = &mut request.parameters;
     parameters.insert("title".to_owned(), format!("{title:.MAX_TITLE_CHARS$}").into());
     parameters.insert("details".to_owned(), lines.join("\n").into());
@@ -197,6 +197,11 @@ async fn question(
         renewal.execution.context.server.orquesta.set(TaskLink { cleanup: cleanup.into(), ..TaskLink::default() });
     }
     renewal.execution.coverage.get_or_insert_default().renews = changes.into_keys().collect();
+    if !settings.0.is_empty() {
+        renewal.execution.coverage.get_or_insert_default().consents = consents::versions(holder.consents(), consent);
+        let packs = settings.0.keys().cloned().collect();
+        settings.apply(baseline::attach(services, &mut renewal, packs)).await?;
+    }
     Ok(renewal)
 }
 

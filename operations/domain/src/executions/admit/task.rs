@@ -49,6 +49,8 @@ pub struct Task<'a> {
     pub pinned: Option<Box<PinnedRevisions>>,
     /// The action of a former revision, which runs instead of the registered one.
     pub former_action: Option<Arc<Action>>,
+    /// Snapshot of the settings that the workflow has read for the parameters.
+    pub settings: Option<Id>,
 }
 
 impl<'a> Task<'a> {
@@ -73,6 +75,7 @@ impl<'a> Task<'a> {
             task_input: Object::new(),
             pinned: None,
             former_action: None,
+            settings: None,
         }
     }
 

@@ -38,6 +38,9 @@ pub struct ExecutionSecrets {
     /// For a workflow: the tokens of its callback URLs, by the name of their signal.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) callback_tokens: BTreeMap<String, String>,
+    /// The paths of the secret settings that parameters have taken as their defaults.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) defaults: BTreeMap<String, String>,
 }
 
 impl ExecutionSecrets {

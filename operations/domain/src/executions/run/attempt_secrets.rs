@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use crate::executions::admit::authorship::limited_authors_of_defaults;
 use crate::executions::admit::deferred_defaults::DeferredDefaults;
+use crate::executions::admit::settings;
 use crate::executions::record::secrets::{self, ExecutionSecrets};
 use crate::executions::update;
 use crate::rendering::pack_config::config_references;
@@ -43,7 +44,8 @@ impl AttemptSecrets {
         reads_config: bool,
     ) -> Result<Self, FetchError> {
         let pack = &plan.action.pack;
-        let deferred = DeferredDefaults::find(services, plan, &execution.parameters).await?;
+        let fixed = settings::for_start(services, execution).await?;
+        let deferred = fixed.clone().apply(DeferredDefaults::find(services, plan, &execution.parameters)).await?;
         let mut references = deferred.own_references(plan)?;
         if !references.is_empty()
             && let Some(author) = limited_authors_of_defaults(services, &plan.action).await?.first()
@@ -52,7 +54,7 @@ impl AttemptSecrets {
         }
         references.extend(deferred.config_references()?);
         if reads_config {
-            references.extend(config_references(services, pack).await?);
+            references.extend(fixed.apply(config_references(services, pack)).await?);
         }
         if !references.is_empty() {
             services.require(Feature::SECRET_REFERENCES)?;

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use crate::datastore::DatastoreCaller;
 use crate::executions::admit::authorship::limited_authors_of_defaults;
 use crate::executions::admit::deferred_defaults::DeferredDefaults;
+use crate::executions::admit::{secret_defaults, settings};
 use crate::executions::record::secrets;
 use crate::executions::run::attempt_secrets::AttemptSecrets;
 use crate::executions::show::mask;
@@ -57,7 +58,8 @@ impl Plan {
             Ok(given) => given,
             Err(error) => return Ok(Err(ParamError::Invalid(error.to_string()))),
         };
-        let schemas = DeferredDefaults::find(services, self, &given).await?.other_schemas(self);
+        let fixed = settings::for_start(services, execution).await?;
+        let schemas = fixed.apply(DeferredDefaults::find(services, self, &given)).await?.other_schemas(self);
         Ok(self.render(services, execution, &schemas, &given, &SecretValues::default()).await?.0)
     }
 
@@ -97,11 +99,16 @@ impl Plan {
         let team = execution.context.team_principal();
         let user = team.as_deref().or(execution.user()).unwrap_or(&services.settings.system_user);
         let authors = limited_authors_of_defaults(services, &self.action).await?;
-        let config = match self.wants_config {
-            true if authors.is_empty() => Box::pin(config_context(services, &self.action.pack, user, external)).await?,
-            true => Box::pin(limited_config_context(services, &self.action.pack, user, &authors)).await?,
-            false => Object::new(),
-        };
+        let (pack, mut config, mut given) = (&self.action.pack, Object::new(), Cow::Borrowed(given));
+        if self.wants_config {
+            let fixed = settings::for_start(services, execution).await?;
+            config = match authors.is_empty() {
+                true => fixed.apply(config_context(services, pack, user, external)).await?,
+                false => fixed.apply(limited_config_context(services, pack, user, &authors)).await?,
+            };
+            secret_defaults::refresh(services, execution, &config, &mut given)?;
+        }
+        let given = &*given;
         // They may have been rotated since the admission.
         let of_config = match config.is_empty() {
             true => SecretTexts::default(),

@@ -1,7 +1,9 @@
 //! The configuration of a pack, as its workflows and action chains read it.
 
-use model::{Execution, Object};
+use model::{Execution, Id, Object};
+use store::StoreExt;
 
+use crate::executions::admit::settings;
 use crate::executions::record::secrets::store_texts;
 use crate::executions::run::attempt_secrets::placeholders_for;
 use crate::rendering::pack_config::{
@@ -22,4 +24,22 @@ pub async fn workflow_config(services: &Services, workflow: &Execution, authors:
     let config = pack_config_with(services, pack, user, &external).await?;
     store_texts(services, workflow.id, &config_secrets(services, pack, &config).await?).await?;
     Ok(without_unset(config, workflow.behavior))
+}
+
+/// Like [`workflow_config`], for the input of the next tasks. Also returns the snapshot of the settings, with which these
+/// tasks have to be admitted.
+pub async fn config_for_tasks(
+    services: &Services,
+    workflow: &Execution,
+    authors: &[String],
+    is_cleanup: bool,
+) -> Result<(Object, Option<Id>)> {
+    let pack = workflow.action.split('.').next().unwrap_or_default();
+    let fixed = Box::pin(settings::for_tasks(services, Some(workflow), pack, is_cleanup)).await?;
+    let snapshot = fixed.0.get(pack).cloned();
+    if let Some(new) = snapshot.as_ref().filter(|snapshot| !services.catalog.has_snapshot(snapshot.id)) {
+        services.store.insert_or_ignore(&**new).await?;
+        services.catalog.snapshot_stored(new);
+    }
+    Ok((fixed.apply(workflow_config(services, workflow, authors)).await?, snapshot.map(|snapshot| snapshot.id)))
 }

@@ -113,6 +113,10 @@ impl WorkflowInstance for OrquestaInstance {
         self.conductor.status()
     }
 
+    fn has_begun_cleanup(&self) -> bool {
+        !self.conductor.state().cleanup.sections.is_empty()
+    }
+
     fn is_dormant(&self) -> bool {
         self.running.len() == 1 && self.running.values().all(|run| self.is_wait(&run.task))
     }
@@ -179,6 +183,7 @@ impl WorkflowInstance for OrquestaInstance {
                     self.conductor.distrust_task(&running.task);
                 }
             }
+            MessageBody::UnconfirmedHosts { hosts } => self.conductor.record_unconfirmed_hosts(hosts),
             MessageBody::CanceledByPolicy { policy, reason } => {
                 if let Some(ActiveExecution { task, route, .. }) = self.running.get(&source) {
                     self.conductor.record_policy_cancellation(task, *route, &policy, &reason);
@@ -210,6 +215,7 @@ impl WorkflowInstance for OrquestaInstance {
             MessageBody::Control { .. }
             | MessageBody::Timer { .. }
             | MessageBody::UntrustedResult
+            | MessageBody::UnconfirmedHosts { .. }
             | MessageBody::CanceledByPolicy { .. }
             | MessageBody::Held => None,
         };

@@ -169,6 +169,7 @@ impl OrquestaInstance {
                 again: again.map(|at| self.nested_reruns.swap_remove(at).link),
                 mistral: None,
                 cleanup: self.conductor.section(),
+                settings: None,
             };
             self.running
                 .insert(id, ActiveExecution { task: task.to_string(), route, item, waits: None, is_late: false });
