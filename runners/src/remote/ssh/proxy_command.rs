@@ -30,6 +30,8 @@ pub struct ProxyCommands {
 /// A command through which a login is in progress.
 pub struct StartingCommand {
     stderr: JoinHandle<String>,
+    /// A command may close its output before it writes the reason, so it must outlive the transport.
+    group: Arc<ProcessGroup>,
     _turn: AbortOnDropHandle<()>,
 }
 
@@ -63,14 +65,19 @@ impl ProxyCommands {
             sleep(START_TIMEOUT).await;
             drop(permit);
         });
-        let command = StartingCommand { stderr: tokio::spawn(read_start(stderr)), _turn: AbortOnDropHandle::new(turn) };
-        Ok((Transport::new(tokio::io::join(stdout, stdin), ProcessGroup(child)), command))
+        let (stderr, group) = (tokio::spawn(read_start(stderr)), Arc::new(ProcessGroup(child)));
+        let command = StartingCommand { stderr, group: group.clone(), _turn: AbortOnDropHandle::new(turn) };
+        Ok((Transport::new(tokio::io::join(stdout, stdin), group), command))
     }
 }
 
 impl StartingCommand {
     /// Returns the start of the error output, once the command has ended.
-    pub async fn stderr(self) -> String {
+    pub async fn stderr(mut self) -> String {
+        if let Ok(read) = timeout(STDERR_TIMEOUT, &mut self.stderr).await {
+            return read.unwrap_or_default();
+        }
+        drop(self.group);
         timeout(STDERR_TIMEOUT, self.stderr).await.ok().and_then(Result::ok).unwrap_or_default()
     }
 }
