@@ -26,6 +26,11 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
     }
     if task.remote_work.is_some() {
         Box::pin(remote_work::pass_to_workflow(services, task)).await?;
+        // The result of a workflow that has succeeded doesn't name them.
+        if task.action_is_workflow && task.status.is_completed() {
+            let hosts = Box::pin(remote_work::shown_hosts(services, task)).await?;
+            notices.extend(message::unconfirmed_hosts(task.id, &hosts, now));
+        }
     }
     if task.status == Status::Canceled {
         Box::pin(failure::pass_to_workflow(services, task)).await?;

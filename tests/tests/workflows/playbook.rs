@@ -4,9 +4,10 @@ use anyhow::Result;
 use e2e::ansible::Ansible;
 use e2e::eventually;
 use serde_json::{Value, json};
-use test_support::sshd::{PASSWORD, Sshd, USER};
+use test_support::sshd::{PASSWORD, Sshd, USER, drop_connection};
 
 use super::bed::{Bed, TEST_TIMEOUT, text};
+use super::remote_commands::{alert_on_failures, latest};
 
 /// A node, and an inventory whose hosts `web` and `db` are one sshd.
 struct Site {
@@ -27,7 +28,7 @@ impl Site {
         });
         bed.file(
             "hosts.json",
-            &json!({"all": {"hosts": {"web": {}, "db": {}, "spare": {}}, "vars": login}}).to_string(),
+            &json!({"all": {"hosts": {"web": {}, "db": {}, "spare": {"ansible_port": 1}}, "vars": login}}).to_string(),
         )?;
         bed.file("ansible.cfg", "[ssh_connection]\nssh_args = -o ControlMaster=auto -o ControlPersist=3s")?;
         let input = json!({
@@ -103,13 +104,55 @@ async fn reports_each_host(ansible: Ansible) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn playbook_of_debians_ansible_reports_each_host() -> Result<()> {
-    reports_each_host(Ansible::Debian12).await
+async fn playbook_reports_each_host() -> Result<()> {
+    for ansible in Ansible::tested() {
+        reports_each_host(ansible).await?;
+    }
+    Ok(())
+}
+
+const VAULTED: &str = r#"
+- hosts: all
+  gather_facts: false
+  vars_files: [vault.yml]
+  tasks:
+    - {name: Greet, raw: "echo {{ greeting }}", register: said}
+    - debug: {msg: "{{ said.stdout | trim }} {{ token | quote }}"}
+"#;
+
+async fn checks_its_hosts(ansible: Ansible) -> Result<()> {
+    let Some(Site { bed, mut input, sshd }) = Site::start(ansible, VAULTED).await? else { return Ok(()) };
+    let (vault, password) = (bed.file("vault.yml", "greeting: hello")?, bed.file("password", "vault key")?);
+    let mut encrypt = std::process::Command::new("ansible-vault");
+    encrypt.env("PATH", ansible.path()?.unwrap_or_default()).env("LC_ALL", "C.UTF-8");
+    assert!(encrypt.args(["encrypt", "--vault-password-file"]).args([password, vault]).output()?.status.success());
+    (input["vault_password"], input["secret_vars"]) = (json!("vault key"), json!({"token": "it's hidden"}));
+    input["limit"] = json!("web,spare");
+    input["addresses"] = json!({"spare": "127.0.0.1:1"});
+    let result = &bed.ends("core.playbook", input.clone()).await?["result"];
+    assert!(text(&result["hosts"]["web"]["stdout"]).contains("hello '********'"), "{result}");
+    assert!(text(&result["error"]).starts_with("spare: Task \"Greet\" couldn't reach the host"), "{result}");
+    assert!(result.get("may_still_run_on").is_none(), "{result}");
+    assert_eq!(result["addresses"]["web"], format!("127.0.0.1:{}", sshd.port));
+
+    let logins = sshd.logins();
+    input["addresses"] = json!({"web": "127.0.0.2"});
+    for (limit, error) in
+        [("web", "web: Its address has changed from 127.0.0.2"), ("all:!dbl", "\"limit\" names \"dbl\"")]
+    {
+        input["limit"] = limit.into();
+        let result = &bed.ends("core.playbook", input.clone()).await?["result"];
+        assert!(text(&result["error"]).starts_with(error) && sshd.logins() == logins, "{result}");
+    }
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn playbook_of_current_ansible_reports_each_host() -> Result<()> {
-    reports_each_host(Ansible::Current).await
+async fn playbook_opens_its_vault_and_names_unreachable_moved_and_unknown_hosts() -> Result<()> {
+    for ansible in Ansible::tested() {
+        checks_its_hosts(ansible).await?;
+    }
+    Ok(())
 }
 
 /// Each process runs until the test's directory is removed. That on `db` can't be found, because `raw` starts it.
@@ -131,12 +174,20 @@ async fn ends_running_tasks(
     stop: impl AsyncFnOnce(&mut Bed, &str) -> Result<()>,
 ) -> Result<()> {
     let Some(mut site) = Site::start(ansible, ENDLESS).await? else { return Ok(()) };
-    let id = site.bed.api.run("core.playbook", site.input.clone()).await?;
+    let undo = json!({"action": "core.echo", "input": {"message": "<% outcome().may_still_run_on.join(' ') %>"}});
+    let tasks = json!({"play": {"action": "core.playbook", "input": site.input}, "undo": undo});
+    let definition = json!({"version": 1.0, "tasks": tasks, "finally": ["undo"]});
+    site.bed.workflow("site", "orquesta", json!({}), &format!("{definition:#}")).await?;
+    alert_on_failures(&site.bed).await?;
+    site.bed.api.run("default.site", json!({})).await?;
     let (_, daemon, patch) = (site.pid("raw").await, site.pid("daemon").await, site.pid("patch").await);
+    let id = text(&latest(&site.bed, "action=core.playbook").await["id"]);
     stop(&mut site.bed, &id).await?;
     let result = &site.bed.becomes(&id, status).await["result"];
     assert_eq!((is_running(patch), is_running(daemon)), (false, true), "{result}\n{}", site.sshd.log());
     assert_eq!(result["may_still_run_on"], json!(["db"]), "{result}");
+    assert_eq!(latest(&site.bed, "rule=alert").await["trigger_instance"]["payload"]["may_still_run_on"], json!(["db"]));
+    assert_eq!(latest(&site.bed, "action=core.echo").await["parameters"]["message"], "db");
     Ok(())
 }
 
@@ -147,11 +198,46 @@ async fn canceled_playbook_ends_its_tasks_or_names_their_hosts() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn playbook_of_a_killed_node_ends_its_tasks_or_names_their_hosts() -> Result<()> {
-    ends_running_tasks(Ansible::Current, "abandoned", async |bed, _| {
+    ends_running_tasks(test_support::quick_or_full(Ansible::Debian12, Ansible::Current), "abandoned", async |bed, _| {
         bed.node.kill();
         bed.node.restart().await?;
         bed.api = bed.node.admin().await?;
         Ok(())
     })
     .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn disconnected_task_runs_until_its_playbook_is_stopped() -> Result<()> {
+    let Some(mut site) = Site::start(Ansible::Debian12, ENDLESS).await? else { return Ok(()) };
+    site.input["limit"] = json!("web");
+    let id = site.bed.api.run("core.playbook", site.input.clone()).await?;
+    let patch = site.pid("patch").await;
+    let commands = site.sshd.commands();
+    drop_connection(&patch.to_string());
+    eventually("Ansible is back", TEST_TIMEOUT, || async { (site.sshd.commands() > commands).then_some(()) }).await;
+    assert!(is_running(patch));
+    site.bed.set(&id, "canceled").await?;
+    let result = &site.bed.becomes(&id, "canceled").await["result"];
+    assert!(!is_running(patch) && result.get("may_still_run_on").is_none(), "{result}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn changed_route_confirms_no_stop() -> Result<()> {
+    let Some(mut site) = Site::start(Ansible::Debian12, ENDLESS).await? else { return Ok(()) };
+    let config = site.bed.file("ssh_config", "HostName 127.0.0.1")?;
+    site.input["limit"] = json!("web");
+    site.input["extra_vars"] = json!({"ansible_ssh_extra_args": format!("-F {}", config.display())});
+    alert_on_failures(&site.bed).await?;
+    let id = site.bed.api.run("core.playbook", site.input.clone()).await?;
+    site.pid("patch").await;
+    std::fs::write(config, "HostName localhost")?;
+    site.bed.set(&id, "canceled").await?;
+    assert_eq!(site.bed.becomes(&id, "canceled").await["result"]["may_still_run_on"], json!(["web"]));
+    assert_eq!(
+        latest(&site.bed, "rule=alert").await["trigger_instance"]["payload"]["may_still_run_on"],
+        json!(["web"])
+    );
+    Ok(())
 }

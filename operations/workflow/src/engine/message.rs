@@ -1,5 +1,7 @@
 //! Messages for the inbox of a workflow.
 
+use std::collections::BTreeSet;
+
 use model::resource::Object;
 use model::{Id, Json, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -15,6 +17,7 @@ pub use crate::orquesta::TaskRerun;
 
 /// Maximum size of a result in a message. Larger results are read from their executions.
 const MAX_RESULT_BYTES: usize = MAX_BODY_BYTES / 4;
+const MAX_HOST_CHARS: usize = 300;
 /// Maximum length of a reason, which may quote a parameter of any size.
 const MAX_REASON_CHARS: usize = 10_000;
 
@@ -64,6 +67,10 @@ pub enum MessageBody {
     UntrustedResult,
     /// An execution won't start until the workflow is resumed. Engines of earlier releases drop this message.
     Held,
+    /// Commands below a child workflow may still run on these hosts. Engines of earlier releases drop this message.
+    UnconfirmedHosts {
+        hosts: BTreeSet<String>,
+    },
     /// A policy has canceled an execution below a child workflow. Engines of earlier releases drop this message.
     CanceledByPolicy {
         policy: String,
@@ -144,6 +151,16 @@ pub fn untrusted_result(execution: Id, attempt: u32, at: Timestamp) -> Message {
 /// Reports that a policy has canceled an execution below a child workflow. It must be delivered before the child's status.
 pub fn canceled_by_policy(execution: Id, policy: String, reason: String, at: Timestamp) -> Message {
     message(execution, 1, "canceled-by-policy", &MessageBody::CanceledByPolicy { policy, reason }, at)
+}
+
+/// Reports the hosts on which commands below a child workflow may still run. Must be delivered before the child's status.
+pub fn unconfirmed_hosts(execution: Id, hosts: &BTreeSet<String>, at: Timestamp) -> Vec<Message> {
+    let hosts = Vec::from_iter(hosts.iter().map(|host| format!("{host:.MAX_HOST_CHARS$}")));
+    let part = |(index, hosts): (usize, &[String])| {
+        let body = MessageBody::UnconfirmedHosts { hosts: hosts.iter().cloned().collect() };
+        message(execution, 1, &format!("unconfirmed-hosts:{index}"), &body, at)
+    };
+    hosts.chunks(MAX_RESULT_BYTES / MAX_HOST_CHARS / 2).enumerate().map(part).collect()
 }
 
 /// Reports that an execution won't start until the workflow is resumed. `occasion` must differ for each pause.

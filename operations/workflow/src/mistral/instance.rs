@@ -384,7 +384,7 @@ impl WorkflowInstance for Instance {
                 }
                 self.handle_control_request(operation);
             }
-            MessageBody::CanceledByPolicy { .. } => {}
+            MessageBody::CanceledByPolicy { .. } | MessageBody::UnconfirmedHosts { .. } => {}
             MessageBody::Held => {
                 let is_busy = self.running.get(&source).is_some_and(|execution| execution.waits.is_none());
                 if self.control == Control::Pause && is_busy {
@@ -412,6 +412,7 @@ impl WorkflowInstance for Instance {
             MessageBody::Control { .. }
             | MessageBody::Timer { .. }
             | MessageBody::UntrustedResult
+            | MessageBody::UnconfirmedHosts { .. }
             | MessageBody::CanceledByPolicy { .. }
             | MessageBody::Held => false,
         };
