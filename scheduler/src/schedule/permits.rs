@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
 use coordinator::{Grant, GrantEvent};
+use domain::executions::record::unfinished;
 use domain::executions::wait::permits::{Limit, ReconcileReport, assign_free_slots, limits_for};
-use model::{Execution, Id, Resource, Status, jittered};
+use model::{Execution, Id, Resource, jittered};
 use rand::seq::IteratorRandom;
 use store::{Condition, Query, StoreExt};
 use tokio::time::Instant;
@@ -115,9 +116,8 @@ impl SchedulerState {
         if self.counted.contains(action) {
             return Ok(());
         }
-        let busy = Condition::In("status", vec![Status::Scheduled.into(), Status::Running.into()]);
         // For a single value, SQLite would search the index by action, which holds its whole history.
-        let query = Query::filter(busy)
+        let query = unfinished::with_status(unfinished::under_way())
             .and(Condition::Ge("action", action.into()))
             .and(Condition::Le("action", action.into()))
             .limit(self.settings.max_waiting as u64);

@@ -33,6 +33,11 @@ pub fn statuses() -> impl Iterator<Item = Status> {
     Status::ALL.into_iter().filter(|status| !status.is_completed())
 }
 
+/// Returns the statuses of executions that count towards a new concurrency policy.
+pub fn under_way() -> impl Iterator<Item = Status> {
+    statuses().filter(|status| !matches!(status, Status::Requested | Status::Delayed))
+}
+
 pub fn with_status(statuses: impl IntoIterator<Item = Status>) -> Query {
     Query::filter(Condition::In("status", statuses.into_iter().map(Key::from).collect()))
 }

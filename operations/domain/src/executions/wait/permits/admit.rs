@@ -9,6 +9,7 @@ use store::{Query, StoreExt};
 use super::Limit;
 use super::limits::lacks_permit;
 use crate::executions::StoredExecution;
+use crate::executions::record::unfinished;
 use crate::executions::record::update::{advance, change_stored, update};
 use crate::{DomainError, Result, Services};
 
@@ -95,7 +96,7 @@ pub async fn assign_free_slots(services: &Services, id: Id, limits: &[Limit]) ->
             permits.push(GrantedPermit { key: key.clone(), slot, token: 0 });
         }
         let assigned = update(services, id, |execution, _| {
-            if !matches!(execution.status, Status::Scheduled | Status::Running) {
+            if !unfinished::under_way().any(|status| status == execution.status) {
                 return Ok(false);
             }
             let before = execution.permits.len();
