@@ -157,7 +157,7 @@ impl Workflows {
                 "The workflow has ended as {}, but its result and later tasks are missing, as after a restore of the store.",
                 head.status
             );
-            return self.fail(execution, &reason).await;
+            return Box::pin(self.fail(execution, &reason)).await;
         }
         let status = match (execution.status, Status::parse(&head.status)) {
             (Status::Running | Status::Pausing, Some(Status::Paused)) => Status::Paused,
@@ -171,7 +171,7 @@ impl Workflows {
     /// Returns `true` if the workflow has failed.
     async fn reconcile_missing(&self, execution: Versioned<Execution>) -> Result<bool> {
         if self.has_lost_state(execution.id).await? {
-            return self.fail(execution, LOST_STATE).await.map(|()| true);
+            return Box::pin(self.fail(execution, LOST_STATE)).await.map(|()| true);
         }
         // In the other statuses, recovery handles it as a workflow that hasn't begun.
         if execution.status == Status::Running {

@@ -1,5 +1,6 @@
 //! The check before each claim. Anything may have changed while an execution waited.
 
+use futures::future::BoxFuture;
 use model::{Execution, Versioned};
 
 use super::{choices, hold, permits, window};
@@ -8,7 +9,15 @@ use crate::{Result, Services};
 
 /// Fails with [`Superseded`](crate::DomainError::Superseded) if an execution may not start now. It then waits again, or has
 /// ended with the reason.
-pub(crate) async fn require_startable(services: &Services, execution: &Versioned<Execution>) -> Result<()> {
+pub(crate) fn require_startable<'a>(
+    services: &'a Services,
+    execution: &'a Versioned<Execution>,
+) -> BoxFuture<'a, Result<()>> {
+    // With the type erased, the checks aren't compiled again into each crate that claims executions.
+    Box::pin(check(services, execution))
+}
+
+async fn check(services: &Services, execution: &Versioned<Execution>) -> Result<()> {
     hold::require_active_workflows(services, execution).await?;
     // A workflow that is claimed again has passed the rest.
     if !execution.status.is_unclaimed() {
