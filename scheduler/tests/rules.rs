@@ -293,6 +293,9 @@ async fn an_execution_that_is_too_large_is_recorded() {
     bench.add_rule(Bench::rule("b_good", "t.event", json!({}), "p.noop", json!({}))).await;
     let role = engine(&bench);
     let instance = bench.event(json!({"body": "x".repeat(8 << 20)})).await;
+    // Without optimization, a secret of this size takes several seconds of CPU time.
+    let recorded = || async { (bench.records_of(instance.id).await.len() == 2).then_some(()) };
+    test_support::eventually_within("both rules are enforced", 6 * test_support::TEST_TIMEOUT, recorded).await;
     assert_eq!(bench.processed(instance.id).await.status, InstanceStatus::Processed);
     let records = bench.records_of(instance.id).await;
     let outcomes: Vec<(&str, bool)> = records.iter().map(|r| (r.status.as_str(), r.execution_id.is_some())).collect();
