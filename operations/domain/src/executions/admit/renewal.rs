@@ -1,6 +1,6 @@
 //! Asks before a stored execution starts, if its approvals no longer cover it, or if a policy now requires one.
 //!
-//! A renewal is an approval of [changes](super::changes). It is a child of the approved execution, and its id derives from
+//! A renewal is an approval of [changes]. It is a child of the approved execution, and its id derives from
 //! the changes, so all tasks that they affect wait for the same one.
 
 use std::collections::BTreeSet;
