@@ -88,7 +88,7 @@ impl Attempt<'_> {
         Ok(None)
     }
 
-    /// Returns the directory of the pack whose workflow has this task, in the workflow's revision. `None` if it is no task.
+    /// Returns the directory of the pack whose workflow has this task, in the workflow's revision. `None` if it isn't a task.
     pub(crate) async fn workflow_pack_directory(&self) -> Result<Option<PathBuf>, AttemptError> {
         let Some(parent) = self.execution.parent else { return Ok(None) };
         let Some(workflow) = self.services.store.read::<Execution>(parent).await? else { return Ok(None) };

@@ -105,7 +105,7 @@ pub(super) fn remove_secret(execution: &mut Execution, secrets: &SecretTexts) {
 /// Returns the known hosts and those in `texts`, without any that contains a secret or is listed in one.
 fn extended(known: Option<&Hosts>, texts: &[String], secrets: &SecretTexts) -> Option<Arc<Hosts>> {
     let masker = Masker::new(secrets);
-    // A name with a mask is no host. Masking comes first, because a secret may span several items.
+    // A name with a mask isn't a host. Masking comes first, because a secret may span several items.
     let masked = Vec::from_iter(texts.iter().map(|text| masker.mask_text(text)));
     let mut hosts = known.cloned().unwrap_or_default();
     hosts.add(masked.iter().flat_map(|text| names(text)));
