@@ -17,6 +17,8 @@ use crate::history::{Outcome, Recorder};
 
 const PACK: &str = "versions";
 const PAUSE: Duration = Duration::from_secs(6);
+/// Time after the run in which the first installation may still succeed. On a slow machine it outlasts a short run.
+const OVERTIME: Duration = Duration::from_secs(90);
 
 pub struct Packs {
     folder: PathBuf,
@@ -57,13 +59,22 @@ fn commit(folder: PathBuf, version: u64, is_first: bool) -> Result<String> {
 #[async_trait]
 impl Workload for Packs {
     async fn run(&self, context: &RunContext, stop: &CancellationToken) {
-        for version in 0.. {
-            if stop.is_cancelled() {
-                return;
+        let (installed, end) = (CancellationToken::new(), CancellationToken::new());
+        let installs = async {
+            for version in (0..).take_while(|_| !end.is_cancelled()) {
+                self.installs.record(context.clock, 0, version, self.install(context, version, &end)).await;
+                if self.installs.operations().iter().any(succeeded) {
+                    installed.cancel();
+                }
+                end.run_until_cancelled(tokio::time::sleep(PAUSE)).await;
             }
-            self.installs.record(context.clock, 0, version, self.install(context, version, stop)).await;
-            tokio::time::sleep(PAUSE).await;
-        }
+        };
+        let ending = async {
+            stop.cancelled().await;
+            installed.run_until_cancelled(tokio::time::sleep(OVERTIME)).await;
+            end.cancel();
+        };
+        tokio::join!(installs, ending);
     }
 
     async fn record(&self, context: &RunContext) -> Result<Record> {
