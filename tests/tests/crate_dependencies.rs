@@ -7,8 +7,12 @@ use std::process::Command;
 use anyhow::Result;
 use serde_json::Value;
 
+/// Crate of macros, which all may use.
+const MACROS: &str = "boxed-async";
+
 /// Crates that each crate may use, besides the dependencies of those.
 const ALLOWED: &[(&str, &[&str])] = &[
+    (MACROS, &[]),
     ("files", &[]),
     ("budget", &[]),
     ("pycompat", &["budget"]),
@@ -148,7 +152,7 @@ fn dependencies_point_one_way() -> Result<()> {
                 continue;
             }
             let used = dependency["name"].as_str().unwrap_or_default();
-            assert!(allowed.contains(&used), "{name} must not depend on {used}");
+            assert!(used == MACROS || allowed.contains(&used), "{name} must not depend on {used}");
         }
     }
     Ok(())

@@ -5,6 +5,7 @@
 mod action_permissions;
 mod action_users;
 mod apply;
+mod boxed_async;
 mod chatops;
 mod cli;
 mod cli_surface;
