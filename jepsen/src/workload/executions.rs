@@ -10,8 +10,8 @@ use model::Timestamp;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
-use super::requests::{ExecutionClients, post_execution};
-use super::{RunContext, Workload};
+use super::requests::{ExecutionClients, post_execution, until_completed};
+use super::{Pace, RunContext, Workload};
 use crate::checker::Record;
 use crate::checker::executions::ExecutionsRecord;
 use crate::history::{Micros, Outcome, Recorder, outcome_of};
@@ -50,7 +50,7 @@ impl Executions {
             } else {
                 json!({"action": "core.noop", "parameters": {}})
             };
-            self.request(context, client, &key, &body).await;
+            let accepted = self.request(context, client, &key, &body).await;
             if number.is_multiple_of(LIST_EVERY) {
                 let count = async {
                     let list = outcome_of(context.api.get_raw("/v1/actions?limit=1")).await.accepted();
@@ -59,18 +59,23 @@ impl Executions {
                 self.lists.record(context.clock, client, (), count).await;
             }
             tokio::time::sleep(PAUSE).await;
+            if let (Pace::Adaptive, Some(id)) = (context.pace, accepted) {
+                until_completed(context, &id, stop).await;
+            }
         }
     }
 
-    async fn request(&self, context: &RunContext, client: usize, key: &str, body: &Value) {
+    /// Returns the id of the execution, if a node has accepted it.
+    async fn request(&self, context: &RunContext, client: usize, key: &str, body: &Value) -> Option<String> {
         for _ in 0..MAX_ATTEMPTS {
             let headers = [("Idempotency-Key", key)];
             let answer = post_execution(context, &headers, body);
-            if let Outcome::Ok(_) = self.clients.requests.record(context.clock, client, key.to_owned(), answer).await {
-                return;
+            if let Outcome::Ok(id) = self.clients.requests.record(context.clock, client, key.to_owned(), answer).await {
+                return Some(id);
             }
             tokio::time::sleep(PAUSE).await;
         }
+        None
     }
 }
 

@@ -38,6 +38,15 @@ use crate::history::RunClock;
 /// Name of the pack with the workloads' actions and sensors.
 pub const PACK: &str = "lab";
 
+/// How quickly clients ask for more work.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Pace {
+    /// At their own rates, also while the cluster falls behind. It must catch up soon after the run.
+    Fixed,
+    /// Each client also waits for its previous work, so a slow machine gets less load instead of a growing backlog.
+    Adaptive,
+}
+
 /// Everything that workloads need to know about a run.
 pub struct RunContext {
     /// Client of the load balancer.
@@ -48,6 +57,7 @@ pub struct RunContext {
     pub shared: PathBuf,
     pub clock: RunClock,
     pub seed: u64,
+    pub pace: Pace,
     /// Suffix for names that must be new in this run.
     pub tag: String,
 }
@@ -55,7 +65,15 @@ pub struct RunContext {
 impl RunContext {
     pub fn new(api: Api, nodes: Vec<Api>, shared: &Path, seed: u64) -> Self {
         let clock = RunClock::start();
-        Self { api, nodes, shared: shared.to_owned(), clock, seed, tag: format!("{:x}", clock.now()) }
+        Self {
+            api,
+            nodes,
+            shared: shared.to_owned(),
+            clock,
+            seed,
+            pace: Pace::Fixed,
+            tag: format!("{:x}", clock.now()),
+        }
     }
 
     /// Returns the random choices of a workload's client.

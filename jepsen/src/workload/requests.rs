@@ -19,7 +19,7 @@ use crate::ledger::Ledger;
 
 /// Interval at which a client reads the execution for which it waits, and the longest time that it does.
 const POLL_INTERVAL: Duration = Duration::from_millis(400);
-const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
+pub const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 /// Delay between two executions of a client.
 pub const PAUSE: Duration = Duration::from_millis(100);
 /// Number of executions that are read at a time after the run.

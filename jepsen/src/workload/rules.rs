@@ -2,7 +2,7 @@
 //! the same idempotency key.
 
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use async_trait::async_trait;
@@ -13,7 +13,8 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
-use super::{PACK, RunContext, Workload};
+use super::requests::{WAIT_TIMEOUT, until_completed};
+use super::{PACK, Pace, RunContext, Workload};
 use crate::checker::Record;
 use crate::checker::rules::{RulesRecord, TriggeredExecution};
 use crate::history::{Outcome, Recorder, outcome_of};
@@ -47,8 +48,12 @@ impl Rules {
                 if stop.is_cancelled() {
                     return;
                 }
-                self.send(context, client, &rule, &format!("{rule}-{event}")).await;
+                let key = format!("{rule}-{event}");
+                let is_accepted = self.send(context, client, &rule, &key).await;
                 tokio::time::sleep(PAUSE).await;
+                if is_accepted && context.pace == Pace::Adaptive {
+                    until_handled(context, &rule, &key, stop).await;
+                }
             }
             if stop.is_cancelled() {
                 return;
@@ -69,7 +74,8 @@ impl Rules {
         outcome_of(context.api.call(Method::POST, "/v1/rules", Some(&rule))).await.accepted().ok().is_some()
     }
 
-    async fn send(&self, context: &RunContext, client: usize, rule: &str, key: &str) {
+    /// Returns `true` if the event was certainly accepted.
+    async fn send(&self, context: &RunContext, client: usize, rule: &str, key: &str) -> bool {
         let (path, body) = (format!("/v1/webhooks/lab/{rule}"), json!({"key": key}));
         for _ in 0..MAX_ATTEMPTS {
             let answer = async {
@@ -79,10 +85,25 @@ impl Rules {
             };
             let status = self.events.record(context.clock, client, key.to_owned(), answer).await;
             if matches!(status, Outcome::Ok(202 | 404)) {
-                return;
+                return status == Outcome::Ok(202);
             }
             tokio::time::sleep(PAUSE).await;
         }
+        false
+    }
+}
+
+/// Waits until the execution for a rule's latest event has completed, unless the run ends or it takes too long.
+async fn until_handled(context: &RunContext, rule: &str, key: &str, stop: &CancellationToken) {
+    let path = format!("/v1/executions?rule={rule}&limit=1&include_attributes=id,parameters");
+    let end = Instant::now() + WAIT_TIMEOUT;
+    while Instant::now() < end && !stop.is_cancelled() {
+        let newest = context.api.get(&path).await.unwrap_or_default();
+        if let Some(id) = newest[0]["id"].as_str().filter(|_| newest[0]["parameters"]["key"] == key) {
+            until_completed(context, id, stop).await;
+            return;
+        }
+        tokio::time::sleep(PAUSE).await;
     }
 }
 

@@ -11,11 +11,13 @@ use serde_json::json;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use super::{PACK, RunContext, Workload, WorkloadKind};
+use super::{PACK, Pace, RunContext, Workload, WorkloadKind};
 use crate::checker::Record;
 
 /// Time after the last fault and the last request in which everything must be complete.
 const CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(30);
+/// The same for [`Pace::Adaptive`], which makes no claim about speed.
+const ADAPTIVE_CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(300);
 /// Interval between checks of whether everything is complete.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -62,7 +64,11 @@ impl RunningWorkloads {
         while let Some(ended) = self.tasks.join_next().await {
             results.problems.extend(ended.err().map(|error| format!("a workload failed: {error}")));
         }
-        let end = Instant::now() + CONVERGENCE_TIMEOUT;
+        let timeout = match self.context.pace {
+            Pace::Fixed => CONVERGENCE_TIMEOUT,
+            Pace::Adaptive => ADAPTIVE_CONVERGENCE_TIMEOUT,
+        };
+        let end = Instant::now() + timeout;
         let settled =
             self.workloads.iter().map(|workload| settled(&self.context, &**workload, end + workload.grace_period()));
         for settled in join_all(settled).await {

@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use e2e::{Api, eventually, seed};
 use jepsen::checker::Record;
 use jepsen::test_cluster::{Balancer, PASSWORD, TestCluster, TestClusterOptions};
-use jepsen::workload::{Results, RunContext, RunningWorkloads, WorkloadKind};
+use jepsen::workload::{Pace, Results, RunContext, RunningWorkloads, WorkloadKind};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -46,7 +46,8 @@ async fn waiting_work_survives_a_rolling_upgrade() -> Result<()> {
     let paused_throughout = PausedWorkflow::start(&first, &gates, "throughout").await?;
     let former_format = data_format(&first).await.context("the cluster has no status")?;
     let nodes = lab.bases()[..zoned].iter().map(|base| api.at(base)).collect();
-    let work = RunningWorkloads::start(RunContext::new(api, nodes, &shared, seed()), &WORKLOADS).await?;
+    let context = RunContext { pace: Pace::Adaptive, ..RunContext::new(api, nodes, &shared, seed()) };
+    let work = RunningWorkloads::start(context, &WORKLOADS).await?;
 
     lab.options.bin_dir = None;
     for node in 0..zoned {
