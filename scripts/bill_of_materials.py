@@ -54,13 +54,18 @@ def crates(target: str) -> Iterator[Library]:
             yield Library("cargo", name, version, re.sub(" */ *", " OR ", expression), "SHA-256", checksums[name, version])
 
 
-def npm_packages() -> Iterator[Library]:
+def npm_folders() -> Iterator[tuple[Path, Library]]:
     for path, package in json.loads((ROOT / "web/package-lock.json").read_text())["packages"].items():
         if path and not package.get("dev"):
             name = package.get("name", path.rpartition("node_modules/")[2])
             algorithm, digest = package["integrity"].split("-", 1)
             checksum = base64.b64decode(digest).hex()
-            yield Library("npm", name, package["version"], package.get("license", ""), algorithm.replace("sha", "SHA-"), checksum)
+            folder, algorithm = ROOT / "web" / path, algorithm.replace("sha", "SHA-")
+            yield folder, Library("npm", name, package["version"], package.get("license", ""), algorithm, checksum)
+
+
+def npm_packages() -> Iterator[Library]:
+    return (library for _, library in npm_folders())
 
 
 def bill_of_materials(version: str, target: str) -> dict[str, object]:

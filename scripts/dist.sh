@@ -33,9 +33,16 @@ esac
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$out"
+notices=$work/notices
+write_notices() {
+    mkdir "$notices"
+    python3 -B scripts/third_party_notices.py $rpm-unknown-linux-gnu >"$notices/THIRD-PARTY-NOTICES"
+    cp "$(rustc --print sysroot)/share/doc/rust/COPYRIGHT-library.html" "$notices/rust-standard-library.html"
+}
 layout() { # prefix
+    [ -d "$notices" ] || write_notices
     if [ ! -d "$work$1" ]; then
-        deploy/packages/layout.sh "$binaries" "$1" "$work$1"
+        deploy/packages/layout.sh "$binaries" "$notices" "$1" "$work$1"
         find "$work$1" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
     fi
 }

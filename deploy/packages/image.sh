@@ -22,7 +22,8 @@ mmdebstrap --variant=essential --architectures="$architecture" --aptopt='APT::In
     --customize-hook="upload $work/users.conf /etc/sysusers.d/squall.conf" \
     --customize-hook="chroot \"\$1\" sh -c 'dpkg -i /tmp/squall*.deb && rm /tmp/squall*.deb'" \
     --customize-hook='install -d -m 775 "$1"/var/lib/squall && ln -sf bash "$1"/bin/sh' \
-    --customize-hook='rm -rf "$1"/usr/share/doc "$1"/usr/share/man "$1"/var/log/* "$1"/var/cache/*' \
+    --customize-hook='find "$1"/usr/share/doc -type f ! -name copyright ! -path "$1/usr/share/doc/squall/*" -delete' \
+    --customize-hook='rm -rf "$1"/usr/share/man "$1"/var/log/* "$1"/var/cache/*' \
     bookworm "$work/rootfs.tar" "${DIST_MIRROR:-http://deb.debian.org/debian}"
 gzip -n ${DIST_FAST:+-1} <"$work/rootfs.tar" >"$out/$name"
 # That of another processor has its name: docker build -f Dockerfile.arm64

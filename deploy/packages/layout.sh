@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Lays out the files of both packages: layout.sh BINARIES PREFIX OUT
+# Lays out the files of both packages: layout.sh BINARIES NOTICES PREFIX OUT
 #
 # BINARIES holds the programs squall and st2. OUT/squall and OUT/squall-cli receive the trees that the packages install
-# below /. Programs go to PREFIX/bin, units and similar files to PREFIX/lib.
+# below /. Programs go to PREFIX/bin, units and similar files to PREFIX/lib. NOTICES holds the third-party notices.
 set -euo pipefail
-binaries=$1 prefix=$2 out=$3
+binaries=$1 notices=$2 prefix=$3 out=$4
 here=$(cd "$(dirname "$0")" && pwd)
 node=$out/squall client=$out/squall-cli
 
@@ -30,8 +30,8 @@ install -D -m 644 "$here/files/squall.tmpfiles" "$node$prefix/lib/tmpfiles.d/squ
 install -D -m 644 "$here/files/squall.toml" "$node/etc/squall/squall.toml"
 install -D -m 644 "$here/files/copyright" "$node$prefix/share/doc/squall/copyright"
 install -D -m 644 "$here/files/copyright" "$client$prefix/share/doc/squall-cli/copyright"
-install -m 644 "$here/../../LICENSE" "$node$prefix/share/doc/squall/"
-install -m 644 "$here/../../LICENSE" "$client$prefix/share/doc/squall-cli/"
+install -m 644 "$here/../../LICENSE" "$notices"/* "$node$prefix/share/doc/squall/"
+install -m 644 "$here/../../LICENSE" "$notices"/* "$client$prefix/share/doc/squall-cli/"
 
 # The client describes itself; a client for another processor can't be asked, so one that runs here may stand in.
 describe=${DIST_NATIVE_ST2:-$binaries/st2}

@@ -53,6 +53,13 @@ fn packages_depend_on_neither_umask_nor_file_system() -> Result<()> {
     for (name, content) in &one {
         ensure!(two.get(name).context("the second run made other files")? == content, "{name} differs");
     }
+    for name in one.keys().filter(|name| name.ends_with(".deb")) {
+        ensure!(Command::new("dpkg-deb").arg("-x").arg(at("one").join(name)).arg(at("root")).status()?.success());
+    }
+    for package in ["squall", "squall-cli"] {
+        let notices = std::fs::read_to_string(at(&format!("root/usr/share/doc/{package}/THIRD-PARTY-NOTICES")))?;
+        ensure!(notices.contains("\ncrate tokio ") && notices.contains("Tokio Contributors"), "{package}");
+    }
     Ok(())
 }
 
