@@ -9,7 +9,7 @@ use domain::executions::wait::choices::{self, Review};
 use domain::executions::{Outcome, Requester, Rerun, RerunOptions, Task, claim, finish, request};
 use domain::{Parts, Rbac};
 use model::schema::{ChoiceList, ChoiceSource, InvalidChoices, check_parameter_schemas};
-use model::{Execution, ExecutionContext, Id, Object, Scope, Status, Team, Teams, Versioned};
+use model::{Execution, ExecutionContext, Id, Object, Principal, Scope, Status, Team, Teams, Versioned};
 use scheduler::{RulesSettings, ScheduleSettings, run_notifier, run_rules_engine, run_scheduler};
 use serde_json::{Value, json};
 use store::{Condition, Query, StoreExt};
@@ -212,16 +212,16 @@ struct OneTeam;
 
 #[async_trait::async_trait]
 impl UserRights for OneTeam {
-    async fn is_admin(&self, _: &str) -> domain::Result<bool> {
+    async fn is_admin(&self, _: Principal<'_>) -> domain::Result<bool> {
         Ok(false)
     }
 
-    async fn can_execute(&self, user: &str, action: &str) -> domain::Result<bool> {
-        Ok(user == "team:db" && action == "p.noop")
+    async fn can_execute(&self, user: Principal<'_>, action: &str) -> domain::Result<bool> {
+        Ok(user == Principal::Team("db") && action == "p.noop")
     }
 
-    async fn can_view_key(&self, user: &str, uid: &str) -> domain::Result<bool> {
-        Ok(user == "team:db" && uid.ends_with(":own"))
+    async fn can_view_key(&self, user: Principal<'_>, uid: &str) -> domain::Result<bool> {
+        Ok(user == Principal::Team("db") && uid.ends_with(":own"))
     }
 
     async fn teams(&self) -> domain::Result<Arc<Teams>> {

@@ -12,7 +12,7 @@ use domain::access::rights::UserRights;
 use domain::executions::Call;
 use domain::executions::wait::permits::mark_waiting;
 use domain::{DomainError, Parts, Rbac};
-use model::{Execution, Id, KeyValue, Resource, Scope, Status, Versioned};
+use model::{Execution, Id, KeyValue, Principal, Resource, Scope, Status, Versioned};
 use scheduler::{ScheduleSettings, run_scheduler};
 use serde_json::json;
 use store::{Batch, Store, StoreExt, Write};
@@ -259,15 +259,15 @@ struct CountedReads(AtomicUsize);
 
 #[async_trait::async_trait]
 impl UserRights for CountedReads {
-    async fn is_admin(&self, _: &str) -> Result<bool, DomainError> {
+    async fn is_admin(&self, _: Principal<'_>) -> Result<bool, DomainError> {
         Ok(true)
     }
 
-    async fn can_execute(&self, _: &str, _: &str) -> Result<bool, DomainError> {
+    async fn can_execute(&self, _: Principal<'_>, _: &str) -> Result<bool, DomainError> {
         Ok(true)
     }
 
-    async fn can_view_key(&self, _: &str, _: &str) -> Result<bool, DomainError> {
+    async fn can_view_key(&self, _: Principal<'_>, _: &str) -> Result<bool, DomainError> {
         self.0.fetch_add(1, Ordering::Relaxed);
         Ok(true)
     }

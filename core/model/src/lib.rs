@@ -25,7 +25,7 @@ pub mod trigger;
 
 pub use access::audit::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest};
 pub use access::credentials::{ApiKey, Presence, ProviderAccess, Token, User};
-pub use access::principal::Principal;
+pub use access::principal::{OwnedPrincipal, Principal};
 pub use access::rbac::{GroupMapping, PermissionGrant, Role, RoleAssignment};
 pub use access::team::{NamePattern, Team, Teams};
 pub use chat::{CHAT_ROUTE, ChatMessage, SecondFactorUse};

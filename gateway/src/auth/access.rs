@@ -8,7 +8,7 @@ use auth::rbac::{roles_of, stored_teams};
 use auth::{Grants, Permission, Target, TtlCache};
 use domain::access::rights::UserRights;
 use domain::{DomainError, Rbac};
-use model::Teams;
+use model::{Principal, Teams};
 use store::{Store, StoreError};
 
 /// TTL of cached grants: the delay before this node sees a change of roles of which it wasn't told, such as by
@@ -67,17 +67,21 @@ impl Access {
         if self.enabled() { Rbac::On(Arc::new(self.clone())) } else { Rbac::Off }
     }
 
+    async fn grants_of(&self, principal: Principal<'_>) -> Result<Arc<Grants>, StoreError> {
+        self.grants(&principal.to_string()).await
+    }
+
     async fn can_on_execution(
         &self,
         services: &domain::Services,
-        user: &str,
+        principal: Principal<'_>,
         permission: Permission,
         execution: &model::Execution,
     ) -> Result<bool, DomainError> {
-        let grants = self.grants(user).await?;
+        let grants = self.grants_of(principal).await?;
         let target = super::authorization::find_target(services, execution).await;
         let target = target.map_err(|error| StoreError::Unavailable(error.fault))?;
-        let is_hidden = self.isolation && !grants.is_admin() && execution.user() != Some(user);
+        let is_hidden = self.isolation && !grants.is_admin() && execution.context.requester() != Some(principal);
         Ok(!is_hidden && grants.can_on(permission, &target))
     }
 
@@ -96,54 +100,54 @@ impl UserRights for Access {
         self.forget();
     }
 
-    async fn is_admin(&self, user: &str) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.is_admin())
+    async fn is_admin(&self, principal: Principal<'_>) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.is_admin())
     }
 
-    async fn can_execute(&self, user: &str, action: &str) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.can_on(Permission::ActionExecute, &Target::action(action)))
+    async fn can_execute(&self, principal: Principal<'_>, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.can_on(Permission::ActionExecute, &Target::action(action)))
     }
 
-    async fn can_modify(&self, user: &str, action: &str) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.can_on(Permission::ActionModify, &Target::action(action)))
+    async fn can_modify(&self, principal: Principal<'_>, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.can_on(Permission::ActionModify, &Target::action(action)))
     }
 
-    async fn can_override_window(&self, user: &str, action: &str) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.can_on(Permission::ActionOverrideWindow, &Target::action(action)))
+    async fn can_override_window(&self, principal: Principal<'_>, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.can_on(Permission::ActionOverrideWindow, &Target::action(action)))
     }
 
     async fn can_view_execution(
         &self,
         services: &domain::Services,
-        user: &str,
+        principal: Principal<'_>,
         execution: &model::Execution,
     ) -> Result<bool, DomainError> {
-        self.can_on_execution(services, user, Permission::ExecutionView, execution).await
+        self.can_on_execution(services, principal, Permission::ExecutionView, execution).await
     }
 
     async fn can_stop_execution(
         &self,
         services: &domain::Services,
-        user: &str,
+        principal: Principal<'_>,
         execution: &model::Execution,
     ) -> Result<bool, DomainError> {
-        self.can_on_execution(services, user, Permission::ExecutionStop, execution).await
+        self.can_on_execution(services, principal, Permission::ExecutionStop, execution).await
     }
 
-    async fn can_view_pack(&self, user: &str, pack: &str) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.can_on(Permission::PackView, &Target::pack(pack)))
+    async fn can_view_pack(&self, principal: Principal<'_>, pack: &str) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.can_on(Permission::PackView, &Target::pack(pack)))
     }
 
-    async fn can_use_pool(&self, user: &str, pool: &model::PoolName) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.can_on(Permission::PoolUse, &Target::plain(pool.uid())))
+    async fn can_use_pool(&self, principal: Principal<'_>, pool: &model::PoolName) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.can_on(Permission::PoolUse, &Target::plain(pool.uid())))
     }
 
-    async fn has_only_as_harmless(&self, user: &str, action: &str) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.has_only_as_harmless(action))
+    async fn has_only_as_harmless(&self, principal: Principal<'_>, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.has_only_as_harmless(action))
     }
 
-    async fn has_only_as_shared(&self, user: &str, action: &str) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.has_only_as_shared(action))
+    async fn has_only_as_shared(&self, principal: Principal<'_>, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.has_only_as_shared(action))
     }
 
     async fn teams(&self) -> Result<Arc<Teams>, DomainError> {
@@ -152,7 +156,7 @@ impl UserRights for Access {
         Ok(directory.teams.get_or_load((), read).await?)
     }
 
-    async fn can_view_key(&self, user: &str, uid: &str) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.can_on(Permission::KeyValuePairView, &Target::plain(uid)))
+    async fn can_view_key(&self, principal: Principal<'_>, uid: &str) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.can_on(Permission::KeyValuePairView, &Target::plain(uid)))
     }
 }

@@ -10,8 +10,8 @@ use domain::access::acting;
 use domain::executions::admit::authorship::SavedContent;
 use domain::triggers::ownership::team_of_inquiry;
 use model::{
-    Action, ActionAlias, Execution, Pack, Policy, Rule, RuleEnforcement, RunnerType, SensorType, Trigger,
-    TriggerInstance, Versioned,
+    Action, ActionAlias, Execution, OwnedPrincipal, Pack, Policy, Rule, RuleEnforcement, RunnerType, SensorType,
+    Trigger, TriggerInstance, Versioned,
 };
 use store::StoreExt;
 
@@ -62,7 +62,7 @@ pub async fn has_as_creator(services: &Services, user: &str, permission: Permiss
         return Ok(false);
     }
     let Some(policy) = by_ref::<Policy>(services, text).await? else { return Ok(false) };
-    Ok(SavedContent::from_policy(&policy).author(services).await?.as_deref() == Some(user))
+    Ok(SavedContent::from_policy(&policy).author(services).await? == Some(OwnedPrincipal::parse(user)))
 }
 
 /// Returns 403 with "User … doesn't have required permission …".

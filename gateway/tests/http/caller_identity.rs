@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use domain::access::rights::UserRights;
 use domain::{DomainError, Parts, Rbac, Services};
 use gateway::{AuthMode, TrustedProxies};
-use model::{Execution, Id, RuleEnforcement, RunnerType, Secret, Trigger, TriggerInstance};
+use model::{Execution, Id, Principal, RuleEnforcement, RunnerType, Secret, Trigger, TriggerInstance};
 use reqwest::Method;
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
@@ -290,15 +290,15 @@ struct Gate {
 
 #[async_trait]
 impl UserRights for Gate {
-    async fn is_admin(&self, _: &str) -> Result<bool, DomainError> {
+    async fn is_admin(&self, _: Principal<'_>) -> Result<bool, DomainError> {
         Ok(true)
     }
 
-    async fn can_execute(&self, _: &str, _: &str) -> Result<bool, DomainError> {
+    async fn can_execute(&self, _: Principal<'_>, _: &str) -> Result<bool, DomainError> {
         Ok(true)
     }
 
-    async fn can_view_key(&self, _: &str, _: &str) -> Result<bool, DomainError> {
+    async fn can_view_key(&self, _: Principal<'_>, _: &str) -> Result<bool, DomainError> {
         self.asked.add_permits(1);
         drop(self.open.acquire().await);
         Ok(true)

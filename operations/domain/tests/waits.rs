@@ -10,7 +10,7 @@ use domain::executions::{StoredExecution, request};
 use domain::{Parts, Result};
 use futures::future::join_all;
 use model::execution::wait::KeptSignal;
-use model::{Action, ResultValue, RunnerType};
+use model::{Action, OwnedPrincipal, ResultValue, RunnerType};
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
 
@@ -98,7 +98,7 @@ async fn signal_for_a_held_wait_that_has_timed_out_is_refused() {
 async fn kept_signals_are_limited_for_each_sender() {
     let bench = bench(true).await;
     let send = async |sender: &str| {
-        let (senders, keep) = (vec![sender.to_owned()], Duration::from_secs(3600));
+        let (senders, keep) = (vec![OwnedPrincipal::parse(sender)], Duration::from_secs(3600));
         let signal = NewSignal { name: "go", data: Value::Null, query: None, execution: None, senders, keep };
         signals::send(&bench.services, signal).await
     };

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use domain::executions::wait::waits::settings;
 use domain::executions::wait::waits::signals::{self, NewSignal, SignalOutcome};
 use domain::secrets::masking::Masker;
-use model::{Execution, Id, Status};
+use model::{Execution, Id, OwnedPrincipal, Status};
 use serde_json::{Value, json};
 use store::StoreExt;
 
@@ -30,7 +30,7 @@ impl Runner for SignalRunner {
         // An empty id is an error: it must not turn into a signal for any run.
         let execution = parameters.get("execution").and_then(Value::as_str).map(str::parse::<Id>).transpose();
         let execution = execution.map_err(|_| AttemptError::new("\"execution\" must be the id of an execution."))?;
-        let mut senders = vec![run.principal()];
+        let mut senders = vec![OwnedPrincipal::from(run.principal())];
         if let Some(parent) = run.execution.parent
             && let Some(workflow) = run.services.store.read::<Execution>(parent).await?
         {

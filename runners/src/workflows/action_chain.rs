@@ -3,7 +3,7 @@
 use domain::access::rights;
 use domain::executions::admit::settings;
 use domain::executions::run::workflow_config::workflow_config;
-use model::texts;
+use model::{OwnedPrincipal, texts};
 use serde_json::{Value, json};
 use workflow::chain::{Begin, Definition};
 
@@ -50,7 +50,11 @@ fn parse(text: std::io::Result<String>) -> Result<Definition, AttemptError> {
 }
 
 /// `authors` are those of the chain whom roles limit.
-async fn begin(run: &mut Attempt<'_>, definition: Definition, authors: &[String]) -> Result<Begin, AttemptError> {
+async fn begin(
+    run: &mut Attempt<'_>,
+    definition: Definition,
+    authors: &[OwnedPrincipal],
+) -> Result<Begin, AttemptError> {
     let execution = run.execution;
     let mut parent = execution.context.clone();
     parent.execution_id.set(execution.id);

@@ -5,6 +5,7 @@ use std::path::Path;
 use domain::access::rights;
 use domain::executions;
 use domain::executions::admit::authorship::{self, SavedContent};
+use model::OwnedPrincipal;
 
 use crate::runner::{Attempt, AttemptError};
 
@@ -15,7 +16,7 @@ pub(super) async fn store_authors(
     pack: &Path,
     file: &Path,
     text: &str,
-) -> Result<Vec<String>, AttemptError> {
+) -> Result<Vec<OwnedPrincipal>, AttemptError> {
     if !run.services.rbac.is_on() {
         return Ok(Vec::new());
     }

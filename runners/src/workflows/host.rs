@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use domain::access::{acting, rights};
 use domain::cluster::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
+use domain::executions::admit::used_settings;
 use domain::executions::control::cancel::cancel_task;
 use domain::executions::run::workflow_config::config_for_tasks;
 use domain::executions::show::view;
@@ -19,8 +20,8 @@ use expr::{DecryptError, KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
 use model::execution::{CancelMode, PauseOrigin};
 use model::{
-    Execution, ExecutionContext, GuardOutcome, Id, Json, Object, Resource as _, Status, Timestamp, Versioned,
-    WorkflowRevisions,
+    Execution, ExecutionContext, GuardOutcome, Id, Json, Object, OwnedPrincipal, Resource as _, Status, Timestamp,
+    Versioned, WorkflowRevisions,
 };
 use serde_json::{Value, json};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
@@ -62,7 +63,7 @@ impl NodeHost {
     }
 
     /// With RBAC, returns the team or user for whom a workflow reads keys, and its authors whom roles limit.
-    async fn limits(&self, execution: Option<Id>) -> Result<(Option<String>, Vec<String>), HostError> {
+    async fn limits(&self, execution: Option<Id>) -> Result<(Option<String>, Vec<OwnedPrincipal>), HostError> {
         let Some(id) = execution.filter(|_| self.services.rbac.is_on()) else { return Ok((None, Vec::new())) };
         let Some(execution) = self.execution(id).await? else {
             // Nobody has this name, and so no key is readable.
@@ -292,7 +293,13 @@ impl NodeHost {
     /// Completes a workflow's execution, again with its new revision if its runner releases it meanwhile.
     async fn end(&self, mut execution: Versioned<Execution>, status: Status, result: Json) -> Result<(), HostError> {
         let plan = Plan::of_execution(&self.services, &execution).await;
-        let result = trimmed(result);
+        let mut result = trimmed(result);
+        if status != Status::Succeeded && execution.is_orquesta() {
+            for error in Box::pin(used_settings::errors(&self.services, &execution)).await.map_err(failed)? {
+                let known = result.get("errors").and_then(Json::into_items).unwrap_or_default();
+                result.insert("errors", known.into_iter().chain([Json::from(error)]).collect::<Json>());
+            }
+        }
         let secrets = plan.as_ref().map(|plan| plan.secrets_in_result(&result)).unwrap_or_default();
         let (status, result) = match plan {
             Ok(plan) => plan.validate_output(&self.services, status, result),
@@ -477,6 +484,10 @@ impl WorkflowHost for NodeHost {
 
     async fn deliver_results(&self, workflow: Id) -> Result<(), HostError> {
         notices::deliver_pending(&self.services, &*self.state, workflow).await.map_err(failed)
+    }
+
+    async fn cleanup_awaits_approval(&self, workflow: Id) -> Result<bool, HostError> {
+        notices::cleanup_awaits_approval(&self.services, workflow).await.map_err(failed)
     }
 
     async fn nested_workflows(&self, workflow: Id) -> Result<Vec<NestedWorkflow>, HostError> {

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 /// Start of the stored name of a team.
 const TEAM_PREFIX: &str = "team:";
 
@@ -38,5 +40,66 @@ impl fmt::Display for Principal<'_> {
             Self::User(name) => formatter.write_str(name),
             Self::Team(name) => write!(formatter, "{TEAM_PREFIX}{name}"),
         }
+    }
+}
+
+/// A [`Principal`] that owns its name. It is stored as one string.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub enum OwnedPrincipal {
+    User(String),
+    Team(String),
+}
+
+impl OwnedPrincipal {
+    pub fn parse(stored: &str) -> Self {
+        Principal::parse(stored).into()
+    }
+
+    pub fn as_principal(&self) -> Principal<'_> {
+        match self {
+            Self::User(name) => Principal::User(name),
+            Self::Team(name) => Principal::Team(name),
+        }
+    }
+}
+
+impl From<Principal<'_>> for OwnedPrincipal {
+    fn from(principal: Principal<'_>) -> Self {
+        match principal {
+            Principal::User(name) => Self::User(name.to_owned()),
+            Principal::Team(name) => Self::Team(name.to_owned()),
+        }
+    }
+}
+
+impl From<String> for OwnedPrincipal {
+    fn from(stored: String) -> Self {
+        Self::parse(&stored)
+    }
+}
+
+impl From<OwnedPrincipal> for String {
+    fn from(principal: OwnedPrincipal) -> Self {
+        principal.to_string()
+    }
+}
+
+impl fmt::Display for OwnedPrincipal {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(&self.as_principal(), formatter)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn principals_are_stored_as_names() {
+        let stored = r#"["db","team:db"]"#;
+        let read: Vec<OwnedPrincipal> = serde_json::from_str(stored).unwrap();
+        assert_eq!(read, [OwnedPrincipal::User("db".to_owned()), OwnedPrincipal::Team("db".to_owned())]);
+        assert_eq!(serde_json::to_string(&read).unwrap(), stored);
     }
 }

@@ -33,3 +33,30 @@ pub(crate) fn own_tag(trace_context: Option<&Object>) -> Option<&str> {
 pub fn uid_of(id: Id) -> String {
     format!("trace:{}", hex::encode(&Sha256::digest(id.as_bytes())[..16]))
 }
+
+impl super::Execution {
+    pub(crate) fn trace_context(&self) -> Option<&Object> {
+        self.context.trace_context.get()
+    }
+
+    pub fn trace_id(&self) -> Id {
+        named(self.trace_context()).unwrap_or(self.id)
+    }
+
+    pub fn is_trace_root(&self) -> bool {
+        named(self.trace_context()).is_none()
+    }
+
+    /// Returns the tag of the trace that this execution starts.
+    pub fn trace_tag(&self) -> String {
+        tag(self.trace_context())
+            .map_or_else(|| format!("{}{}", EXECUTION_TAG_PREFIX, self.liveaction_id), str::to_owned)
+    }
+
+    /// Returns the trace context for whatever follows from this execution.
+    pub fn child_trace_context(&self) -> Object {
+        let mut link = self.trace_context().cloned().unwrap_or_default();
+        link.insert("id_".to_owned(), self.trace_id().to_string().into());
+        link
+    }
+}

@@ -55,7 +55,7 @@ pub struct KeptSignal {
     pub address: Id,
     pub signal: Signal,
     /// The signal only reaches workflows that each of these users may run.
-    pub senders: Vec<String>,
+    pub senders: Vec<crate::OwnedPrincipal>,
     pub expires_at: Timestamp,
 }
 

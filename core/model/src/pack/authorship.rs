@@ -9,7 +9,7 @@ use crate::resource::resource;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Authorship {
     pub id: Id,
-    pub author: String,
+    pub author: crate::OwnedPrincipal,
 }
 
 resource!(Authorship: "authorships", |_authorship| {}, []);

@@ -194,7 +194,7 @@ async fn with_fixed(
 
 /// Returns the user whose keys an alias's templates read: its team, or else the caller.
 async fn key_reader(ctx: &RequestContext, alias: &ActionAlias) -> Result<String> {
-    Ok(principal_of_pack(ctx.services(), &alias.pack).await?.unwrap_or_else(|| ctx.identity.user.clone()))
+    Ok(principal_of_pack(ctx.services(), &alias.pack).await?.map_or_else(|| ctx.identity.user.clone(), String::from))
 }
 
 /// Renders a template of an alias; 400 if the template fails.

@@ -15,7 +15,7 @@ use content::checks;
 use domain::executions::admit::authorship::SavedContent;
 use domain::executions::wait::window;
 use http::StatusCode;
-use model::Versioned;
+use model::{OwnedPrincipal, Versioned};
 use store::Order;
 
 use super::refuse_system_pack;
@@ -101,7 +101,9 @@ impl Handler for UpdatePolicy {
         }
         super::teams::check_limits(&ctx, &doc.pack, |limits| limits.check_policy(&doc)).await?;
         window::require_support(ctx.services(), &doc).await?;
-        if SavedContent::from_policy(&old).author(ctx.services()).await?.as_ref() == Some(&ctx.identity.user) {
+        if SavedContent::from_policy(&old).author(ctx.services()).await?
+            == Some(OwnedPrincipal::parse(&ctx.identity.user))
+        {
             SavedContent::from_policy(&doc).record_author(ctx.services(), &ctx.identity.user).await?;
         }
         let policy = ctx.update(Versioned { rev: old.rev, doc }).await?;

@@ -11,7 +11,7 @@ use expr::params::has_template;
 use expr::workflow::each_text;
 use expr::{KeyLookup, KeyRequest};
 use model::rule::flow_control::Throttle;
-use model::{Rule, Scope};
+use model::{OwnedPrincipal, Rule, Scope};
 use regex::Regex;
 use serde_json::{Value, json};
 
@@ -40,7 +40,8 @@ impl Review<'_> {
                 .then_some(Change::AuthorizationHeader),
         ];
         self.add("rule", &rule.reference, changes.into_iter().flatten());
-        let owners = rights::limited(self.services, acting::owner(self.services, rule).as_slice()).await?;
+        let saved_by = acting::owner(self.services, rule).map(OwnedPrincipal::from);
+        let owners = rights::limited(self.services, saved_by.as_slice()).await?;
         let Some(owner) = owners.first() else { return Ok(()) };
         let reader = DatastoreCaller { user: &self.services.settings.system_user, trusted: true };
         for key in named_keys(&json!([criteria, parameters])) {

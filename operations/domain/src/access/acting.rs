@@ -3,14 +3,14 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use model::{Execution, ExecutionContext, Principal, Rule, Team, Teams};
+use model::{Execution, ExecutionContext, OwnedPrincipal, Principal, Rule, Team, Teams};
 use serde_json::Value;
 
 use crate::{DomainError, Result, Services};
 
-/// Returns the user name of the team that has a pack.
-pub async fn principal_of_pack(services: &Services, pack: &str) -> Result<Option<String>> {
-    Ok(services.rbac.teams().await?.of_pack(pack).map(|team| team.principal().to_string()))
+/// Returns the team that has a pack.
+pub async fn principal_of_pack(services: &Services, pack: &str) -> Result<Option<OwnedPrincipal>> {
+    Ok(services.rbac.teams().await?.of_pack(pack).map(|team| team.principal().into()))
 }
 
 /// Returns the operating-system user of the team that has a pack.
@@ -58,10 +58,11 @@ pub fn follow_pack(teams: &Teams, execution: &mut Execution) -> bool {
     }
     execution.context.server.acting_team.set(team.name.as_str());
     let authors = execution.authors.iter_mut().chain(&mut execution.notify_authors);
-    for name in authors.chain(execution.context.user.get_mut()) {
-        if Principal::parse(name) == Principal::Team(&former) {
-            *name = team.principal().to_string();
-        }
+    for author in authors.filter(|author| author.as_principal() == Principal::Team(&former)) {
+        *author = team.principal().into();
+    }
+    if execution.context.requester() == Some(Principal::Team(&former)) {
+        execution.context.user.set(team.principal().to_string());
     }
     true
 }
@@ -76,4 +77,18 @@ pub async fn current<'a>(services: &Services, execution: &'a Execution) -> Resul
         }
     }
     Ok(current)
+}
+
+/// Returns the team of an execution's action, if the execution was requested without one.
+pub(crate) fn joined_team<'a>(teams: &'a Teams, execution: &Execution) -> Option<&'a Team> {
+    teams.of_ref(&execution.action).filter(|_| !execution.context.server.acting_team.is_present())
+}
+
+/// Lets an execution that is about to start act as its [joined team](joined_team), whose maintainers now write its code.
+pub(crate) fn join_team(team: &Team, execution: &mut Execution) {
+    execution.context.server.acting_team.set(team.name.as_str());
+    if execution.notify.is_some() {
+        // Notifications are rendered as the team.
+        execution.notify_authors.extend(execution.context.requester().map(OwnedPrincipal::from));
+    }
 }

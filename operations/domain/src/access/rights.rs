@@ -3,58 +3,68 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use model::{PoolName, Teams};
+use model::{OwnedPrincipal, PoolName, Principal, Teams};
 
 use crate::{Denial, Result, Services};
 
-/// Decides what a user may do. Implemented by the node's RBAC.
+/// Decides what a user or a team may do. Implemented by the node's RBAC.
 #[async_trait]
 pub trait UserRights: std::fmt::Debug + Send + Sync {
-    async fn is_admin(&self, user: &str) -> Result<bool>;
+    async fn is_admin(&self, principal: Principal<'_>) -> Result<bool>;
 
-    /// Returns `true` if the user may run the action with this ref.
-    async fn can_execute(&self, user: &str, action: &str) -> Result<bool>;
+    /// Returns `true` if the principal may run the action with this ref.
+    async fn can_execute(&self, principal: Principal<'_>, action: &str) -> Result<bool>;
 
-    /// Returns `true` if the user may change the action with this ref.
-    async fn can_modify(&self, user: &str, _action: &str) -> Result<bool> {
-        self.is_admin(user).await
+    /// Returns `true` if the principal may change the action with this ref.
+    async fn can_modify(&self, principal: Principal<'_>, _action: &str) -> Result<bool> {
+        self.is_admin(principal).await
     }
 
-    /// Returns `true` if the user may start the action with this ref outside its window.
-    async fn can_override_window(&self, user: &str, _action: &str) -> Result<bool> {
-        self.is_admin(user).await
+    /// Returns `true` if the principal may start the action with this ref outside its window.
+    async fn can_override_window(&self, principal: Principal<'_>, _action: &str) -> Result<bool> {
+        self.is_admin(principal).await
     }
 
-    /// Returns `true` if the user may view the execution, and so read its files.
-    async fn can_view_execution(&self, _: &Services, user: &str, _execution: &model::Execution) -> Result<bool> {
-        self.is_admin(user).await
+    /// Returns `true` if the principal may view the execution, and so read its files.
+    async fn can_view_execution(
+        &self,
+        _: &Services,
+        principal: Principal<'_>,
+        _execution: &model::Execution,
+    ) -> Result<bool> {
+        self.is_admin(principal).await
     }
 
-    /// Returns `true` if the user may cancel, pause and resume the execution, as far as teams allow.
-    async fn can_stop_execution(&self, _: &Services, user: &str, _execution: &model::Execution) -> Result<bool> {
-        self.is_admin(user).await
+    /// Returns `true` if the principal may cancel, pause and resume the execution, as far as teams allow.
+    async fn can_stop_execution(
+        &self,
+        _: &Services,
+        principal: Principal<'_>,
+        _execution: &model::Execution,
+    ) -> Result<bool> {
+        self.is_admin(principal).await
     }
 
-    /// Returns `true` if the user may view the pack with this ref, and so its configuration.
-    async fn can_view_pack(&self, user: &str, _pack: &str) -> Result<bool> {
-        self.is_admin(user).await
+    /// Returns `true` if the principal may view the pack with this ref, and so its configuration.
+    async fn can_view_pack(&self, principal: Principal<'_>, _pack: &str) -> Result<bool> {
+        self.is_admin(principal).await
     }
 
-    /// Returns `true` if the user may run executions in the pool.
-    async fn can_use_pool(&self, user: &str, _pool: &PoolName) -> Result<bool> {
-        self.is_admin(user).await
+    /// Returns `true` if the principal may run executions in the pool.
+    async fn can_use_pool(&self, principal: Principal<'_>, _pool: &PoolName) -> Result<bool> {
+        self.is_admin(principal).await
     }
 
-    /// Returns `true` if the user may view the key of the system scope with this uid.
-    async fn can_view_key(&self, user: &str, uid: &str) -> Result<bool>;
+    /// Returns `true` if the principal may view the key of the system scope with this uid.
+    async fn can_view_key(&self, principal: Principal<'_>, uid: &str) -> Result<bool>;
 
-    /// Returns `true` if the user may run the action only because every team may.
-    async fn has_only_as_harmless(&self, _user: &str, _action: &str) -> Result<bool> {
+    /// Returns `true` if the principal may run the action only because every team may.
+    async fn has_only_as_harmless(&self, _principal: Principal<'_>, _action: &str) -> Result<bool> {
         Ok(false)
     }
 
-    /// Returns `true` if the user may run the action only because it is harmless, or used by or offered to a team.
-    async fn has_only_as_shared(&self, _user: &str, _action: &str) -> Result<bool> {
+    /// Returns `true` if the principal may run the action only because it is harmless, or used by or offered to a team.
+    async fn has_only_as_shared(&self, _principal: Principal<'_>, _action: &str) -> Result<bool> {
         Ok(false)
     }
 
@@ -96,18 +106,18 @@ impl Rbac {
 }
 
 /// Returns `true` if roles limit a user: RBAC is enabled, and the user isn't an administrator.
-pub async fn is_limited(services: &Services, user: &str) -> Result<bool> {
+pub async fn is_limited(services: &Services, user: Principal<'_>) -> Result<bool> {
     match &services.rbac {
         Rbac::On(rights) => Ok(!rights.is_admin(user).await?),
         Rbac::Off => Ok(false),
     }
 }
 
-/// Returns the users whom roles limit.
-pub async fn limited(services: &Services, users: &[String]) -> Result<Vec<String>> {
+/// Returns the users and teams whom roles limit.
+pub async fn limited(services: &Services, users: &[OwnedPrincipal]) -> Result<Vec<OwnedPrincipal>> {
     let mut limited = Vec::new();
     for user in users {
-        if is_limited(services, user).await? {
+        if is_limited(services, user.as_principal()).await? {
             limited.push(user.clone());
         }
     }
@@ -115,28 +125,28 @@ pub async fn limited(services: &Services, users: &[String]) -> Result<Vec<String
 }
 
 /// Fails unless the user may run the action.
-pub(crate) async fn require_execute(services: &Services, user: &str, action: &str) -> Result<()> {
+pub(crate) async fn require_execute(services: &Services, user: Principal<'_>, action: &str) -> Result<()> {
     let Rbac::On(rights) = &services.rbac else { return Ok(()) };
     if rights.can_execute(user, action).await? {
         return Ok(());
     }
-    Err(Denial::Execute { user: user.to_owned(), action: action.to_owned() }.into())
+    Err(Denial::Execute { user: user.to_string(), action: action.to_owned() }.into())
 }
 
 /// Returns `true` if the user may start the action outside its window.
 pub(crate) async fn can_override_window(services: &Services, user: &str, action: &str) -> Result<bool> {
     match &services.rbac {
-        Rbac::On(rights) => rights.can_override_window(user, action).await,
+        Rbac::On(rights) => rights.can_override_window(Principal::parse(user), action).await,
         Rbac::Off => Ok(true),
     }
 }
 
 /// Fails unless each author of a workflow may run the action of its task.
-pub(crate) async fn require_authors(services: &Services, authors: &[String], action: &str) -> Result<()> {
+pub(crate) async fn require_authors(services: &Services, authors: &[OwnedPrincipal], action: &str) -> Result<()> {
     let Rbac::On(rights) = &services.rbac else { return Ok(()) };
     for author in authors {
-        if !rights.can_execute(author, action).await? {
-            return Err(Denial::Author { author: author.clone(), action: action.to_owned() }.into());
+        if !rights.can_execute(author.as_principal(), action).await? {
+            return Err(Denial::Author { author: author.to_string(), action: action.to_owned() }.into());
         }
     }
     Ok(())
@@ -149,11 +159,11 @@ pub(crate) async fn require_editor(
     workflow: &str,
     action: Option<&str>,
 ) -> Result<()> {
-    let (Rbac::On(rights), Some(user)) = (&services.rbac, user) else { return Ok(()) };
+    let (Rbac::On(rights), Some(user)) = (&services.rbac, user.map(Principal::parse)) else { return Ok(()) };
     let (permission, action) = match action {
         _ if !rights.can_modify(user, workflow).await? => ("action_modify", workflow),
         Some(action) if !rights.can_execute(user, action).await? => ("action_execute", action),
         _ => return Ok(()),
     };
-    Err(Denial::Edit { user: user.to_owned(), permission, action: action.to_owned() }.into())
+    Err(Denial::Edit { user: user.to_string(), permission, action: action.to_owned() }.into())
 }

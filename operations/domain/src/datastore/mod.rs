@@ -7,7 +7,7 @@ use std::time::Duration;
 use api::keys::KeyValuePair;
 use expr::{KeyLookup, KeyRequest};
 use model::resource::to_object;
-use model::{Id, KeyValue, Object, Scope, Versioned};
+use model::{Id, KeyValue, Object, Principal, Scope, Versioned};
 use serde_json::Value;
 use store::{Batch, Condition, Order, Query, StoreExt, WriteOutcome};
 
@@ -35,7 +35,7 @@ pub async fn lookup(services: &Services, reader: DatastoreCaller<'_>, request: &
         && (pair.is_some() || rights.teams().await?.of_key(&request.name).is_some())
     {
         let uid = KeyValue::uid_of(Scope::System, &request.name);
-        if !rights.can_view_key(reader.user, &uid).await? {
+        if !rights.can_view_key(Principal::parse(reader.user), &uid).await? {
             return Ok(KeyLookup::Refused(format!(
                 "User \"{}\" doesn't have required permission \"key_value_pair_view\" on resource \"{uid}\"",
                 reader.user

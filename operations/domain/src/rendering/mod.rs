@@ -5,7 +5,7 @@ pub mod pack_config;
 
 use budget::Budget;
 use expr::{Context, DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource, Variables, ViewedSecrets};
-use model::Scope;
+use model::{OwnedPrincipal, Principal, Scope};
 use parking_lot::Mutex;
 
 use crate::access::rights::is_limited;
@@ -64,7 +64,7 @@ pub async fn render_as<R: Send>(
     if !is_exempt {
         let limited = |context: &Context<'_>| with_viewed_secrets(context, &render);
         let ((rendered, has_rejected), secrets) = render_in_rounds(services, reader, &[], vars, limited).await?;
-        if !has_rejected || is_limited(services, reader.user).await? {
+        if !has_rejected || is_limited(services, Principal::parse(reader.user)).await? {
             return Ok((rendered, secrets));
         }
     }
@@ -76,7 +76,7 @@ pub async fn render_as<R: Send>(
 pub async fn render_limited<R: Send>(
     services: &Services,
     reader: DatastoreCaller<'_>,
-    authors: &[String],
+    authors: &[OwnedPrincipal],
     vars: &dyn Variables,
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {
@@ -87,7 +87,7 @@ pub async fn render_limited<R: Send>(
 pub async fn render_for<R: Send>(
     services: &Services,
     reader: DatastoreCaller<'_>,
-    authors: &[String],
+    authors: &[OwnedPrincipal],
     vars: &dyn Variables,
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {
@@ -108,7 +108,7 @@ fn with_viewed_secrets<R>(context: &Context<'_>, render: &impl Fn(&Context<'_>) 
 pub async fn lookup(
     services: &Services,
     reader: DatastoreCaller<'_>,
-    authors: &[String],
+    authors: &[OwnedPrincipal],
     request: &KeyRequest,
 ) -> Result<KeyLookup> {
     let answer = datastore::lookup(services, reader, request).await?;
@@ -116,14 +116,15 @@ pub async fn lookup(
     if !matches!(answer, KeyLookup::Value { .. }) && !is_absent_system_key {
         return Ok(answer);
     }
-    for author in authors.iter().filter(|author| *author != reader.user) {
+    for author in authors.iter().filter(|author| author.as_principal() != Principal::parse(reader.user)) {
         if request.scope == Scope::User {
             let user = reader.user;
             return Ok(KeyLookup::Refused(format!(
                 "Text written by user \"{author}\" may not read keys of user \"{user}\""
             )));
         }
-        let for_author = datastore::lookup(services, DatastoreCaller { user: author, trusted: false }, request).await?;
+        let name = author.to_string();
+        let for_author = datastore::lookup(services, DatastoreCaller { user: &name, trusted: false }, request).await?;
         if matches!(for_author, KeyLookup::Refused(_)) {
             return Ok(for_author);
         }
@@ -134,7 +135,7 @@ pub async fn lookup(
 async fn render_in_rounds<R: Send>(
     services: &Services,
     reader: DatastoreCaller<'_>,
-    authors: &[String],
+    authors: &[OwnedPrincipal],
     vars: &dyn Variables,
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {

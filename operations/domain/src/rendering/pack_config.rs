@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use model::schema::{MASK, item_schema, property_schemas};
-use model::{Config, FormerSecrets, Object, PackBehavior};
+use model::{Config, FormerSecrets, Object, OwnedPrincipal, PackBehavior, Principal};
 use serde_json::{Value, json};
 
 use super::fixed_settings::{FixedSettings, with_secrets};
@@ -56,18 +56,18 @@ fn select_references(values: &Object, schemas: &Object) -> Object {
 }
 
 /// Returns `true` if the templates of these authors, whom roles limit, get a pack's secrets: only those of its team do.
-pub(crate) async fn reads_secrets(services: &Services, pack: &str, authors: &[String]) -> Result<bool> {
+pub(crate) async fn reads_secrets(services: &Services, pack: &str, authors: &[OwnedPrincipal]) -> Result<bool> {
     let team = principal_of_pack(services, pack).await?;
     Ok(authors.iter().all(|author| Some(author) == team.as_ref()))
 }
 
 /// Returns `true` if a pack has a team, and one of the writers of a template may run its actions but not view the pack.
-pub(crate) async fn is_hidden_from(services: &Services, pack: &str, writers: &[&str]) -> Result<bool> {
+pub(crate) async fn is_hidden_from(services: &Services, pack: &str, writers: &[Principal<'_>]) -> Result<bool> {
     let (Rbac::On(rights), Some(team)) = (&services.rbac, principal_of_pack(services, pack).await?) else {
         return Ok(false);
     };
-    for writer in writers.iter().filter(|writer| **writer != team) {
-        if !rights.can_view_pack(writer, pack).await? {
+    for &writer in writers {
+        if writer != team.as_principal() && !rights.can_view_pack(writer, pack).await? {
             return Ok(true);
         }
     }
@@ -75,7 +75,7 @@ pub(crate) async fn is_hidden_from(services: &Services, pack: &str, writers: &[&
 }
 
 /// Like [`config_context`] if the authors may read the pack's secrets, and like [`limited_config_context`] otherwise.
-pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
+pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[OwnedPrincipal]) -> Result<Object> {
     match reads_secrets(services, pack, authors).await? {
         true => config_context(services, pack, user, &SecretValues::default()).await,
         false => limited_config_context(services, pack, user, authors).await,
@@ -84,7 +84,12 @@ pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[
 
 /// Like [`config_context`], for templates of users whom roles limit: without the values that the schema marks as secret,
 /// and without those from keys that `user` or one of `authors` may not view.
-pub async fn limited_config_context(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
+pub async fn limited_config_context(
+    services: &Services,
+    pack: &str,
+    user: &str,
+    authors: &[OwnedPrincipal],
+) -> Result<Object> {
     let behavior = services.catalog.behavior(pack).await?;
     let mut config = Value::Object(without_unset(masked_config(services, pack, user, authors).await?, behavior));
     remove_masked(&mut config);
@@ -92,7 +97,7 @@ pub async fn limited_config_context(services: &Services, pack: &str, user: &str,
 }
 
 /// Like [`limited_config_context`], with masks in place of the values that it leaves out.
-pub async fn masked_config(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
+pub async fn masked_config(services: &Services, pack: &str, user: &str, authors: &[OwnedPrincipal]) -> Result<Object> {
     let secrets = &SecretValues::default();
     let at = Place { services, pack, user, authors: Some(authors), secrets, needs_all_secrets: false };
     let config = render_config(at).await?;
@@ -263,7 +268,7 @@ struct Place<'a> {
     pack: &'a str,
     user: &'a str,
     /// Set if roles limit what the configuration's templates may read.
-    authors: Option<&'a [String]>,
+    authors: Option<&'a [OwnedPrincipal]>,
     secrets: &'a SecretValues,
     /// Without it, values are left out whose references aren't in `secrets`.
     needs_all_secrets: bool,
@@ -315,6 +320,7 @@ async fn leaf(at: &Place<'_>, path: &str, template: &str, schema: &Value) -> Res
         let (rendered, _) = rendering::render_limited(at.services, reader, &authors, &vars, render).await?;
         return Ok(rendered.map_or(MASK.into(), |text| if text.is_empty() { Value::Null } else { text.into() }));
     }
+    let team = team.map(String::from);
     let reader = team.as_deref().map_or(reader, |user| DatastoreCaller { user, trusted: false });
     let is_secret = schema.get("secret") == Some(&Value::Bool(true));
     // The context decrypts for a team only what it has read from that team's keys.

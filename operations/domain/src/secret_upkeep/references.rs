@@ -65,7 +65,7 @@ async fn usages(services: &Services) -> Result<Vec<Usage>> {
             if references.as_ref().is_ok_and(|references| !references.is_empty())
                 && let Some(author) = limited_authors_of_defaults(services, &action).await?.first()
             {
-                references = Err(Denial::LimitedAuthor(author.clone()).into());
+                references = Err(Denial::LimitedAuthor(author.to_string()).into());
             }
             if action.enabled {
                 add(&action.pack, format!("action {}", action.reference), references);

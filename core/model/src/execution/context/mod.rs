@@ -212,9 +212,14 @@ impl ExecutionContext {
         self.user.as_deref().map(Principal::parse)
     }
 
+    /// Returns the team that the execution acts as.
+    pub fn acting_team(&self) -> Option<Principal<'_>> {
+        self.server.acting_team.as_deref().map(Principal::Team)
+    }
+
     /// Returns the stored name of the team that the execution acts as.
     pub fn team_principal(&self) -> Option<String> {
-        self.server.acting_team.as_deref().map(|team| Principal::Team(team).to_string())
+        self.acting_team().map(|team| team.to_string())
     }
 
     /// Returns the user whose datastore keys templates read: `key_user`, else `api_user`, else `user`.

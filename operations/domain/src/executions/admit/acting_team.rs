@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{Execution, Principal};
+use model::{Execution, Object, OwnedPrincipal, Principal, Team};
 use serde_json::Value;
 
 use super::{ExecutionRequest, Origin, ParameterSource};
@@ -34,13 +34,13 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
     if let Some(team) = team {
         context.server.acting_team.set(team.name.as_str());
         // Whoever may try a draft could also save it as the team's.
-        request.draft_authors = vec![team.principal().to_string()];
+        request.draft_authors = vec![team.principal().into()];
     }
     if teams.is_empty() || request.origin == Origin::Retry {
         return Ok(());
     }
-    let user = request.requester(services).to_owned();
-    if let Some(parameter) = reserved_parameter(plan, request) {
+    let user = OwnedPrincipal::parse(request.requester(services));
+    if let Some(parameter) = reserved_parameter(plan, &request.parameters, &request.unchanged) {
         let writers = match &request.source {
             ParameterSource::Caller => std::slice::from_ref(&user),
             ParameterSource::Authors(authors) => authors.as_slice(),
@@ -48,11 +48,10 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
         // The runners of approvals, inquiries and waits run no code, and their parameters are the action's input.
         let starts_process = plan.runner.runner_parameters.contains_key("env");
         for writer in writers {
+            let writer = writer.as_principal();
             let (action, parameter) = (request.action.clone(), parameter.to_owned());
             match team {
-                Some(team)
-                    if Principal::parse(writer) != team.principal() && !rights.can_modify(writer, &action).await? =>
-                {
+                Some(team) if writer != team.principal() && !rights.can_modify(writer, &action).await? => {
                     return Err(Denial::TeamParameter { team: team.name.clone(), action, parameter }.into());
                 }
                 None if starts_process && rights.has_only_as_harmless(writer, &action).await? => {
@@ -69,19 +68,36 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
     Ok(())
 }
 
+/// Fails if an execution that was requested before its pack joined the team has a parameter that its writers may no longer
+/// set. Executions don't record who wrote their rules.
+pub(super) async fn require_joinable(services: &Services, team: &Team, execution: &Execution) -> Result<()> {
+    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let plan = Plan::of_execution(services, execution).await?;
+    let Some(parameter) = reserved_parameter(&plan, &execution.parameters, &BTreeSet::new()) else { return Ok(()) };
+    let mut is_permitted = execution.cause.is_none();
+    for writer in &execution.admitted_for {
+        is_permitted &= rights.can_modify(writer.as_principal(), &execution.action).await?;
+    }
+    if is_permitted {
+        return Ok(());
+    }
+    let (action, parameter) = (execution.action.clone(), parameter.to_owned());
+    Err(Denial::TeamParameter { team: team.name.clone(), action, parameter }.into())
+}
+
 /// Returns a parameter with which the request's writer could run other code, or run it elsewhere.
-fn reserved_parameter<'a>(plan: &Plan, request: &'a ExecutionRequest) -> Option<&'a str> {
+fn reserved_parameter<'a>(plan: &Plan, parameters: &'a Object, unchanged: &BTreeSet<String>) -> Option<&'a str> {
     let is_reserved = |name: &str, value: &Value| {
         let default = plan.parameters.get(name).map_or(&Value::Null, |schema| &schema["default"]);
         let is_open =
             plan.action.parameters.contains_key(name) && (default.is_null() || !CODE_PARAMETERS.contains(&name));
-        let is_changed = !value.is_null() && value != default && !request.unchanged.contains(name);
+        let is_changed = !value.is_null() && value != default && !unchanged.contains(name);
         plan.runner.runner_parameters.contains_key(name)
             && !HARMLESS_PARAMETERS.contains(&name)
             && !is_open
             && is_changed
     };
-    let parameter = request.parameters.iter().find(|(name, value)| is_reserved(name, value));
+    let parameter = parameters.iter().find(|(name, value)| is_reserved(name, value));
     parameter.map(|(name, _)| name.as_str())
 }
 
@@ -100,9 +116,8 @@ pub(super) async fn require_rerun(
         return Ok(());
     };
     let is_own_action = teams.of_ref(&original.action).is_some_and(|owner| owner.name == team.name);
-    if Principal::parse(user) == team.principal()
-        || (is_own_action && (original.parent.is_none() || original.secrets.is_none()))
-    {
+    let user = Principal::parse(user);
+    if user == team.principal() || (is_own_action && (original.parent.is_none() || original.secrets.is_none())) {
         return Ok(());
     }
     for all_actions in team.packs.iter().map(|pack| format!("{pack}.*")) {

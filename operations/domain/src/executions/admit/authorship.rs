@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use expr::params::has_template;
-use model::{Action, Authorship, Id, Object, Policy};
+use model::{Action, Authorship, Id, Object, OwnedPrincipal, Policy, Principal};
 use serde_json::{Value, json};
 use store::{Batch, StoreExt};
 
@@ -71,7 +71,7 @@ impl SavedContent {
         Self::new(&fields)
     }
 
-    pub async fn author(self, services: &Services) -> Result<Option<String>> {
+    pub async fn author(self, services: &Services) -> Result<Option<OwnedPrincipal>> {
         Ok(services.store.read::<Authorship>(self.0).await?.map(|record| record.doc.author))
     }
 
@@ -81,10 +81,11 @@ impl SavedContent {
         if !services.rbac.is_on() {
             return Ok(());
         }
-        if !is_limited(services, user).await? {
+        if !is_limited(services, Principal::parse(user)).await? {
             return Ok(services.store.remove::<Authorship>(self.0).await.map(drop)?);
         }
-        let (record, mut conflicts) = (Authorship { id: self.0, author: user.to_owned() }, ConflictRetries::default());
+        let (record, mut conflicts) =
+            (Authorship { id: self.0, author: OwnedPrincipal::parse(user) }, ConflictRetries::default());
         loop {
             let mut batch = Batch::new();
             batch.put(services.store.read::<Authorship>(self.0).await?.as_ref(), &record);
@@ -96,19 +97,19 @@ impl SavedContent {
 }
 
 /// Returns the authors of a workflow's action and of the file with its definition.
-pub async fn authors(services: &Services, action: &Action, file: SavedContent) -> Result<Vec<String>> {
+pub async fn authors(services: &Services, action: &Action, file: SavedContent) -> Result<Vec<OwnedPrincipal>> {
     if let Some(team) = principal_of_pack(services, &action.pack).await? {
         return Ok(vec![team]);
     }
     let (of_action, of_file) =
         futures::try_join!(SavedContent::from_action(action).author(services), file.author(services))?;
-    let mut authors: Vec<String> = of_action.into_iter().chain(of_file).collect();
+    let mut authors: Vec<OwnedPrincipal> = of_action.into_iter().chain(of_file).collect();
     authors.dedup();
     Ok(authors)
 }
 
 /// Returns the author of an action's defaults, if they have templates or secret references and roles limit that user.
-pub(crate) async fn limited_authors_of_defaults(services: &Services, action: &Action) -> Result<Vec<String>> {
+pub(crate) async fn limited_authors_of_defaults(services: &Services, action: &Action) -> Result<Vec<OwnedPrincipal>> {
     let mut defaults = action.parameters.values().filter_map(|schema| schema.get("default"));
     if !services.rbac.is_on() || !defaults.any(|default| has_template(default) || has_reference(default)) {
         return Ok(Vec::new());
@@ -121,7 +122,7 @@ pub(crate) async fn limited_authors_of_defaults(services: &Services, action: &Ac
 }
 
 /// Returns the author of an action, if it has one.
-pub(crate) async fn author_of_action(services: &Services, action: &Action) -> Result<Vec<String>> {
+pub(crate) async fn author_of_action(services: &Services, action: &Action) -> Result<Vec<OwnedPrincipal>> {
     if !services.rbac.is_on() {
         return Ok(Vec::new());
     }

@@ -1,7 +1,7 @@
 //! Work that a user asks for directly: through the API, with a chat command, or as a draft of a workflow.
 
 use model::execution::UntrustedText;
-use model::{ExecutionContext, Id, Object};
+use model::{ExecutionContext, Id, Object, Principal};
 use serde_json::Value;
 
 use super::{ExecutionRequest, Work};
@@ -76,7 +76,7 @@ impl Call {
 
     pub(super) async fn into_request(self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
         if let Requester::User(user) = &self.requester {
-            require_execute(services, user, &self.action).await?;
+            require_execute(services, Principal::parse(user), &self.action).await?;
         }
         Ok(ExecutionRequest {
             action: self.action,

@@ -6,6 +6,7 @@ use model::execution::coverage::{Consent, PackState};
 use model::resource::to_object;
 use model::{Execution, Id, Object, ResourceSnapshot};
 use serde_json::{Value, json};
+use store::StoreExt;
 
 use super::baseline::{self, pack_of};
 use super::{consents, settings};
@@ -13,7 +14,7 @@ use crate::executions::record::ancestors::is_in_cleanup;
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::{is_hidden_from, without_secrets};
 use crate::services::catalog::Plan;
-use crate::{Result, Services};
+use crate::{DomainError, Result, Services};
 
 /// The pack that changes only with Squall itself.
 const CORE_PACK: &str = "core";
@@ -85,7 +86,7 @@ pub async fn reveal_values(services: &Services, renewal: &Execution, user: &str,
         return Ok(());
     };
     for pack in to_object(&baseline::snapshot(services, id).await?.body).keys() {
-        if !is_hidden_from(services, pack, &[user]).await?
+        if !is_hidden_from(services, pack, &[model::Principal::parse(user)]).await?
             && let Some(new) = settings::admitted(services, renewal, pack).await?
         {
             let old = settings::history(services, renewal.consents(), consent, pack).await?.pop();
@@ -105,7 +106,33 @@ pub(super) async fn can_quote_settings(services: &Services, execution: &Executio
     let teams = services.rbac.teams().await?;
     let outermost = teams.of_ref(execution.root_action.as_ref().unwrap_or(&execution.action));
     let is_own = teams.of_pack(pack).is_none_or(|team| outermost.is_some_and(|outer| outer.name == team.name));
-    Ok(is_own && !is_hidden_from(services, pack, execution.user().as_slice()).await?)
+    Ok(is_own && !is_hidden_from(services, pack, execution.context.requester().as_slice()).await?)
+}
+
+/// Returns the revision of a pack that was approved for a workflow, if its approvals don't cover the current one. A re-run
+/// has none, because it is the way to continue with corrected files.
+pub async fn approved_revision(services: &Services, workflow: &Execution, pack: &str) -> Result<Option<Id>> {
+    if pack == CORE_PACK || workflow.continuation.is_some() {
+        return Ok(None);
+    }
+    let (current, mut accepted) = (services.catalog.revision(pack).await?, BTreeSet::<Id>::new());
+    for consent in consents::originals(workflow.consents()) {
+        let Some(holder) = services.store.read::<Execution>(consent.holder).await? else { continue };
+        accepted.extend(holder.coverage.iter().flat_map(|coverage| &coverage.accepted));
+        let approved = match baseline::pack_state(services, consent.baseline, pack).await {
+            // Admission reports that the record is gone.
+            Err(DomainError::Invalid(_)) => None,
+            read => read?.and_then(|state| state.revision),
+        };
+        if approved != current && !accepted.contains(&change_id(&consent, &json!([pack, current]))) {
+            return Ok(approved);
+        }
+    }
+    Ok(None)
+}
+
+fn change_id(consent: &Consent, subject: &Value) -> Id {
+    Id::of_content(format!("{} {subject}", consent.deciders).as_bytes())
 }
 
 struct Comparison<'a> {
@@ -117,7 +144,7 @@ struct Comparison<'a> {
 
 impl Comparison<'_> {
     fn add(&mut self, subject: &Value, sentence: String) {
-        self.changes.insert(Id::of_content(format!("{} {subject}", self.consent.deciders).as_bytes()), sentence);
+        self.changes.insert(change_id(self.consent, subject), sentence);
     }
 
     async fn approved(&self, pack: &str) -> Result<Option<PackState>> {

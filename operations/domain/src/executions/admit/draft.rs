@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use api::executions::{ActionSnapshot, Verbatim};
-use model::{Execution, ResourceSnapshot};
+use model::{Execution, OwnedPrincipal, ResourceSnapshot};
 use serde_json::Value;
 
 use crate::{Result, Services};
@@ -35,10 +35,10 @@ pub fn shown(action: &Arc<ResourceSnapshot>) -> Verbatim<ActionSnapshot> {
 }
 
 /// Returns the users whose rights limit another execution of the same draft.
-pub(crate) fn authors(execution: &Execution) -> Vec<String> {
+pub(crate) fn authors(execution: &Execution) -> Vec<OwnedPrincipal> {
     match execution.authors.is_empty() {
         // An earlier release recorded none.
-        true => execution.user().map(str::to_owned).into_iter().collect(),
+        true => execution.context.requester().map(OwnedPrincipal::from).into_iter().collect(),
         false => execution.authors.clone(),
     }
 }

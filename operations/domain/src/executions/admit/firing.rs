@@ -5,7 +5,8 @@ use std::sync::Arc;
 use model::execution::UntrustedText;
 use model::execution::context::{Field, ResourceLink};
 use model::{
-    Execution, ExecutionContext, Id, JsonMap, Resource as _, ResourceSnapshot, Rule, TriggerInstance, TriggeredBy,
+    Execution, ExecutionContext, Id, JsonMap, OwnedPrincipal, Resource as _, ResourceSnapshot, Rule, TriggerInstance,
+    TriggeredBy,
 };
 use serde_json::json;
 use store::limits::MAX_DOCUMENT_BYTES;
@@ -43,7 +44,7 @@ impl RuleFiring {
         };
         let request = ExecutionRequest {
             origin: Origin::Rule,
-            source: ParameterSource::Authors(owner(services, rule).into_iter().collect()),
+            source: ParameterSource::Authors(owner(services, rule).map(OwnedPrincipal::from).into_iter().collect()),
             action: rule.action.reference.clone(),
             parameters: rule.action.parameters.clone(),
             pool: PoolRequest::new(rule.action.pool.clone()),
@@ -76,8 +77,8 @@ impl RuleFiring {
     /// A team's rule runs as the team, whoever has saved it.
     pub(super) async fn into_request(mut self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
         if let Some(team) = principal_of_pack(services, &self.pack).await? {
-            require_execute(services, &team, &self.request.action).await?;
-            self.request.context.user.set(team.as_str());
+            require_execute(services, team.as_principal(), &self.request.action).await?;
+            self.request.context.user.set(team.to_string());
             self.request.source = ParameterSource::Authors(vec![team]);
         }
         self.request.caller_behavior = Some(services.catalog.behavior(&self.pack).await?);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::execution::file::{FileLimitError, MAX_FILES, check_limits, file_values, safe_name, takes_files};
-use model::{Execution, FileKind, FileLink, FileRef, Id, Object, StoredFile};
+use model::{Execution, FileKind, FileLink, FileRef, Id, Object, Principal, StoredFile};
 use serde_json::{Value, json};
 use store::{Order, Query, StoreExt};
 
@@ -103,7 +103,7 @@ async fn find_for_user(services: &Services, user: &str, id: Id) -> Result<Option
     for link in services.store.find_all::<FileLink>(&latest).await? {
         let Rbac::On(rights) = &services.rbac else { return Ok(Some(file.to_ref())) };
         if let Some(execution) = services.store.read::<Execution>(link.execution).await?
-            && rights.can_view_execution(services, user, &execution).await?
+            && rights.can_view_execution(services, Principal::parse(user), &execution).await?
         {
             return Ok(Some(file.to_ref()));
         }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use expr::params::{GivenParameters, LiveParameters, ParamError, needs_context, render_request, render_templates};
-use model::{JsonMap, Object};
+use model::{JsonMap, Object, OwnedPrincipal, Principal};
 use serde_json::Value;
 
 use super::request::{ExecutionRequest, Origin};
@@ -27,7 +27,7 @@ pub enum ParameterSource {
     #[default]
     Caller,
     /// The authors of a rule or workflow wrote them. What a pack has installed has none.
-    Authors(Vec<String>),
+    Authors(Vec<OwnedPrincipal>),
 }
 
 /// A request whose parameters are being rendered.
@@ -62,7 +62,7 @@ pub(super) async fn live_parameters(
     let key_user = request.requesting_team.as_deref().or(request.context.datastore_user());
     let reader = DatastoreCaller { user: key_user.unwrap_or(user), trusted: false };
     let (is_limited, authors) = match &request.source {
-        ParameterSource::Caller => (rights::is_limited(services, user).await?, Vec::new()),
+        ParameterSource::Caller => (rights::is_limited(services, Principal::parse(user)).await?, Vec::new()),
         ParameterSource::Authors(authors) => {
             let authors = rights::limited(services, authors).await?;
             (!authors.is_empty(), authors)
@@ -153,7 +153,7 @@ impl Rendering<'_> {
     async fn limited(
         &self,
         given: GivenParameters<'_>,
-        authors: &[String],
+        authors: &[OwnedPrincipal],
         vars: &mut JsonMap,
         secrets: &mut SecretTexts,
     ) -> Result<Result<LiveParameters, ParamError>> {
@@ -173,14 +173,14 @@ impl Rendering<'_> {
     async fn own_templates(
         &self,
         given: GivenParameters<'_>,
-        authors: &[String],
+        authors: &[OwnedPrincipal],
         vars: &mut JsonMap,
         secrets: &mut SecretTexts,
     ) -> Result<Result<Object, ParamError>> {
         let pack = &self.plan.action.pack;
         let caller = matches!(self.request.source, ParameterSource::Caller).then_some(self.user);
-        let writers = authors.iter().map(String::as_str).chain(caller).chain(self.request.requesting_team.as_deref());
-        let writers = Vec::from_iter(writers);
+        let mut writers = Vec::from_iter(authors.iter().map(OwnedPrincipal::as_principal));
+        writers.extend(caller.into_iter().chain(self.request.requesting_team.as_deref()).map(Principal::parse));
         let config = match self.wants_config && !is_hidden_from(self.services, pack, &writers).await? {
             true if !authors.is_empty() => config_for(self.services, pack, self.user, authors).await?,
             true => limited_config_context(self.services, pack, self.user, authors).await?,

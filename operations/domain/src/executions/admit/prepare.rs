@@ -9,7 +9,7 @@ use model::execution::UntrustedText;
 use model::execution::context::Field;
 use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::time::MAX_DURATION;
-use model::{Execution, Id, Object, PackBehavior, PinnedRevisions, PoolName, Status, StatusChange};
+use model::{Execution, Id, Object, OwnedPrincipal, PackBehavior, PinnedRevisions, PoolName, Status, StatusChange};
 use serde_json::Value;
 
 use super::live_parameters::live_parameters;
@@ -61,7 +61,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     if request.draft.is_none() {
         request.draft_authors.clear();
     } else if request.draft_authors.is_empty() {
-        request.draft_authors.extend(request.context.user.get().cloned());
+        request.draft_authors.extend(request.context.requester().map(OwnedPrincipal::from));
     }
     if request.delay.is_some_and(|delay| u128::from(delay) > MAX_DURATION.as_millis()) {
         return Err(DomainError::Invalid("The delay is longer than the limit of 5000 years.".to_owned()));

@@ -9,7 +9,7 @@
 //! A cleanup needs none of these rights, and outlasts the removal of its pack. Policies and choices can make an execution
 //! wait again, so they are checked in [`wait`](crate::executions::wait).
 
-use model::{Action, DroppedAction, Execution, Id, Principal, Status};
+use model::{Action, DroppedAction, Execution, Id, OwnedPrincipal, Principal, Status};
 use store::{Query, StoreExt};
 
 use super::Work;
@@ -22,21 +22,26 @@ use crate::{Denial, DomainError, Rbac, Result, Services};
 
 /// Start of the error of an execution that is no longer admitted.
 pub(crate) const NOT_STARTED: &str = "Not started. ";
+/// Maximum number of times that the renaming of an action is followed.
+const MAX_RENAMINGS: usize = 100;
 
 /// Returns the users for [`Execution::admitted_for`]. Teams aren't among them: they are looked up by their packs.
-pub(super) async fn entitled_users(services: &Services, work: &Work<'_>) -> Result<Vec<String>> {
+pub(super) async fn entitled_users(services: &Services, work: &Work<'_>) -> Result<Vec<OwnedPrincipal>> {
     let Rbac::On(rights) = &services.rbac else { return Ok(Vec::new()) };
-    let (action, users): (&str, Vec<&str>) = match work {
-        Work::Call(call) => (&call.action, Vec::from_iter(call.requester.user().or(call.context.user.as_deref()))),
-        Work::Rerun(rerun) => {
-            (&rerun.original.action, Vec::from_iter(rerun.requester.user().or(rerun.context.user.as_deref())))
+    let (action, users): (&str, Vec<Principal<'_>>) = match work {
+        Work::Call(call) => {
+            (&call.action, Vec::from_iter(call.requester.user().or(call.context.user.as_deref()).map(Principal::parse)))
         }
+        Work::Rerun(rerun) => (
+            &rerun.original.action,
+            Vec::from_iter(rerun.requester.user().or(rerun.context.user.as_deref()).map(Principal::parse)),
+        ),
         Work::Task(task) => {
             let edit = task.parent.continuation.as_ref().filter(|_| task.parent.task_input.contains_key(task.name));
             let editor = edit.and_then(|continuation| continuation.editor.as_deref());
             let authors =
-                task.parent.authors.iter().filter(|author| !matches!(Principal::parse(author), Principal::Team(_)));
-            (task.action, authors.map(String::as_str).chain(editor).collect())
+                task.parent.authors.iter().map(OwnedPrincipal::as_principal).filter(|author| !author.is_team());
+            (task.action, authors.chain(editor.map(Principal::parse)).collect())
         }
         Work::Retry(retry) => return Ok(retry.original.admitted_for.clone()),
         Work::Rule(_) => return Ok(Vec::new()),
@@ -45,7 +50,7 @@ pub(super) async fn entitled_users(services: &Services, work: &Work<'_>) -> Resu
     for user in users {
         // An administrator or a route may ask in the name of a user who lacks the right.
         if rights.can_execute(user, action).await? {
-            entitled.push(user.to_owned());
+            entitled.push(user.into());
         }
     }
     Ok(entitled)
@@ -97,23 +102,50 @@ async fn problem_of_action(services: &Services, execution: &Execution) -> Result
     Ok(match services.catalog.action(&execution.action).await? {
         Some(action) if !action.enabled => Some("was disabled"),
         Some(action) => (!action.is_callable_from(execution.calling_pack())).then_some("has become internal"),
-        None => (!Box::pin(can_run_dropped(services, execution)).await?).then_some("was removed or renamed"),
+        None => Box::pin(problem_of_dropped(services, execution)).await?,
     })
 }
 
-async fn can_run_dropped(services: &Services, execution: &Execution) -> Result<bool> {
+async fn problem_of_dropped(services: &Services, execution: &Execution) -> Result<Option<&'static str>> {
     let dropped = services.store.find_first::<DroppedAction>(&Query::eq("ref", execution.action.as_str())).await?;
-    match dropped.filter(|dropped| dropped.cutoff().is_some() && dropped.action.enabled) {
-        Some(dropped) if dropped.removed_at.is_some() => is_in_cleanup(services, execution).await,
-        // A deployment must not lose the events that arrive during it.
-        Some(_) => Ok(execution.parent.is_some() || !execution.was_delayed()),
-        None => Ok(false),
+    let dropped = dropped.filter(|dropped| dropped.cutoff().is_some());
+    if let Some(dropped) = &dropped
+        && !is_dropped_enabled(services, dropped).await?
+    {
+        return Ok(Some("was disabled or deleted"));
     }
+    let can_run = match dropped {
+        Some(dropped) if dropped.removed_at.is_some() => is_in_cleanup(services, execution).await?,
+        // A deployment must not lose the events that arrive during it.
+        Some(_) => execution.parent.is_some() || !execution.was_delayed(),
+        None => false,
+    };
+    Ok((!can_run).then_some("was removed or renamed"))
+}
+
+/// Returns `false` if an action was disabled when its pack dropped it, or is disabled or deleted under its new name.
+pub async fn is_dropped_enabled(services: &Services, dropped: &DroppedAction) -> Result<bool> {
+    let (mut is_enabled, mut next) = (dropped.action.enabled, dropped.renamed_to.clone());
+    for _ in 0..MAX_RENAMINGS {
+        let Some(name) = next.filter(|_| is_enabled) else { break };
+        let query = Query::eq("ref", name.as_str());
+        // The catalog may not know the new name yet.
+        if let Some(action) = services.store.find_first::<Action>(&query).await? {
+            return Ok(action.enabled);
+        }
+        let Some(later) = services.store.find_first::<DroppedAction>(&query).await? else { return Ok(false) };
+        (is_enabled, next) = (later.action.enabled && later.cutoff().is_some(), later.doc.renamed_to);
+    }
+    Ok(is_enabled)
 }
 
 async fn check_rights(services: &Services, rights: &dyn UserRights, execution: &Execution) -> Result<()> {
-    let execution = acting::current(services, execution).await?;
+    let mut execution = acting::current(services, execution).await?;
     let teams = rights.teams().await?;
+    if let Some(team) = acting::joined_team(&teams, &execution) {
+        super::acting_team::require_joinable(services, team, &execution).await?;
+        acting::join_team(team, execution.to_mut());
+    }
     if let Some(team) = execution.context.server.acting_team.as_deref().filter(|name| teams.get(name).is_none()) {
         return Err(DomainError::Invalid(format!("Team \"{team}\" was removed.")));
     }
@@ -122,21 +154,21 @@ async fn check_rights(services: &Services, rights: &dyn UserRights, execution: &
         users.extend(acting::principal_of_pack(services, pack).await?);
     }
     for user in &users {
-        require_execute(services, user, &execution.action).await?;
+        require_execute(services, user.as_principal(), &execution.action).await?;
     }
     if execution.pool.is_default() {
         return Ok(());
     }
-    if let Some(team) = execution.context.team_principal() {
+    if let Some(team) = execution.context.acting_team() {
         // Unless the request names the pool, only the team's rights count.
         if !execution.is_pool_requested {
             users.clear();
         }
-        users.push(team);
+        users.push(team.into());
     }
     for user in users {
-        if !rights.can_use_pool(&user, &execution.pool).await? {
-            return Err(Denial::Pool { user, pool: execution.pool.clone() }.into());
+        if !rights.can_use_pool(user.as_principal(), &execution.pool).await? {
+            return Err(Denial::Pool { user: user.to_string(), pool: execution.pool.clone() }.into());
         }
     }
     Ok(())

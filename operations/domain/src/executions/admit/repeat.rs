@@ -2,7 +2,7 @@
 
 use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
 use model::execution::{Continuation, UntrustedText};
-use model::{Execution, ExecutionContext, Id, Object, Resource as _};
+use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _};
 
 use super::history::History;
 use super::{AdmittedExecution, ExecutionRequest, Origin, Requester, Work, acting_team, edits};
@@ -80,7 +80,7 @@ impl Rerun<'_> {
         let caller = if matches!(requester, Requester::Route) { context.user.as_deref() } else { requester.user() };
         let requester = requester.user();
         if let Some(user) = requester {
-            rights::require_execute(services, user, &original.action).await?;
+            rights::require_execute(services, Principal::parse(user), &original.action).await?;
         }
         let mut request = inherit(services, original).await?;
         check_rerun(services, context.user.as_deref(), &request.parameters, &parameters).await?;

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use model::execution::{Continuation, KeyLink, TemplateFragment, UntrustedText};
 use model::{
-    Action, ExecutionContext, Id, JsonMap, Object, PackBehavior, PinnedRevisions, ResourceSnapshot, TriggeredBy,
+    Action, ExecutionContext, Id, JsonMap, Object, OwnedPrincipal, PackBehavior, PinnedRevisions, ResourceSnapshot,
+    TriggeredBy,
 };
 use serde_json::Value;
 
@@ -61,7 +62,7 @@ pub(crate) struct ExecutionRequest {
     pub pool: PoolRequest,
     pub notify: Option<Value>,
     /// Users who wrote `notify`, if the user of the request didn't.
-    pub notify_authors: Vec<String>,
+    pub notify_authors: Vec<OwnedPrincipal>,
     pub callback: Option<Object>,
     pub parent: Option<Id>,
     /// For a task: the ref of the outermost workflow.
@@ -89,7 +90,7 @@ pub(crate) struct ExecutionRequest {
     /// For a workflow: the definition that runs instead of the saved one.
     pub draft: Option<String>,
     /// Users who wrote the draft; by default the user of the request.
-    pub draft_authors: Vec<String>,
+    pub draft_authors: Vec<OwnedPrincipal>,
     /// Texts that are masked in the execution besides its own secrets, such as those of its workflow.
     pub secrets: SecretTexts,
     /// Placeholders of external secrets, from its workflow or from the execution that it repeats.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::execution::{TemplateFragment, UntrustedText};
-use model::{Action, Execution, ExecutionContext, Id, Object, PinnedRevisions};
+use model::{Action, Execution, ExecutionContext, Id, Object, OwnedPrincipal, PinnedRevisions};
 use serde_json::Value;
 
 use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion};
@@ -87,8 +87,9 @@ impl<'a> Task<'a> {
         let (mut authors, mut inherited) = (parent.authors.clone(), BTreeSet::new());
         if let Some(Value::Object(edited)) = parent.task_input.get(self.name) {
             // The user of this re-run, or of an earlier one, wrote these.
-            authors.extend(parent.continuation.as_ref().and_then(|continuation| continuation.editor.clone()));
-            authors.extend(parent.user().map(str::to_owned));
+            let editor = parent.continuation.as_ref().and_then(|continuation| continuation.editor.as_deref());
+            authors.extend(editor.map(OwnedPrincipal::parse));
+            authors.extend(parent.context.requester().map(OwnedPrincipal::from));
             inherited.extend(self.parameters.keys().filter(|name| !edited.contains_key(*name)).cloned());
             Box::pin(self.apply_edits(services, edited)).await?;
         }

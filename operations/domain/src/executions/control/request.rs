@@ -1,7 +1,7 @@
 //! A request to control an execution, and the checks that it has to pass.
 
 use model::execution::CancelMode;
-use model::{Execution, Id, Status};
+use model::{Execution, Id, Principal, Status};
 use store::StoreExt;
 
 use super::cancel::{Cancellation, root_of};
@@ -100,7 +100,8 @@ impl<'a> Control<'a> {
     /// Fails with [`DomainError::Forbidden`] unless the requester may make the change to this execution.
     pub async fn require_rights(&self, services: &Services, execution: &Execution) -> Result<()> {
         let (Rbac::On(rights), Some(user)) = (&services.rbac, self.limited_user()) else { return Ok(()) };
-        if matches!(self.requester, Requester::User(_)) && !rights.can_stop_execution(services, user, execution).await?
+        if matches!(self.requester, Requester::User(_))
+            && !rights.can_stop_execution(services, Principal::parse(user), execution).await?
         {
             return Err(Denial::Stop { user: user.to_owned(), execution: execution.id }.into());
         }

@@ -2,7 +2,7 @@
 //! start it, cancel it and re-run it as a whole. Anything else could get around the approvals, pauses and cleanup with
 //! which the team guards it.
 
-use model::Execution;
+use model::{Execution, Principal};
 
 use crate::executions::record::ancestors::ancestors;
 use crate::{Denial, DomainError, Rbac, Result, Services};
@@ -62,6 +62,7 @@ async fn team_runs(services: &Services, execution: &Execution) -> Result<Vec<Tea
 
 async fn require_insider(services: &Services, user: &str, run: Option<&TeamRun>) -> Result<()> {
     let (Rbac::On(rights), Some(TeamRun { team, action, .. })) = (&services.rbac, run) else { return Ok(()) };
+    let user = Principal::parse(user);
     // An offer may have been withdrawn since the execution began.
     if !rights.can_execute(user, action).await? || rights.has_only_as_shared(user, action).await? {
         return Err(Denial::TeamSteering { team: team.clone(), action: action.clone() }.into());

@@ -1,7 +1,7 @@
 //! The choice of the pool of an execution or a sensor.
 
 use expr::params::has_template;
-use model::{Json, JsonMap, Object, PoolName, SensorType};
+use model::{Json, JsonMap, Object, OwnedPrincipal, PoolName, Principal, SensorType};
 use serde_json::Value;
 
 use super::template::PoolTemplate;
@@ -76,7 +76,7 @@ impl Choice<'_> {
         if let (ParameterSource::Authors(of_request), None) = (&request.source, self.deciding_team()) {
             authors.extend_from_slice(of_request);
         }
-        authors.extend(self.team.map(str::to_owned));
+        authors.extend(request.context.acting_team().map(OwnedPrincipal::from));
         let authors = rights::limited(services, &authors).await?;
         // A workflow has evaluated the pool of its task, and the outcome stays text.
         let is_evaluated = request.pool.named.is_some() && request.parent.is_some();
@@ -117,7 +117,7 @@ impl Choice<'_> {
         if let (Rbac::On(rights), Some(team)) = (&self.services.rbac, self.team)
             && request.parent.is_some()
             && request.requesting_team.as_deref() != Some(team)
-            && !rights.can_use_pool(team, pool).await?
+            && !rights.can_use_pool(Principal::parse(team), pool).await?
         {
             return Ok(PoolName::default());
         }
@@ -129,7 +129,10 @@ impl Choice<'_> {
         let (action, team) = (&self.plan.action, self.request.context.server.acting_team.get());
         let (Rbac::On(rights), Some(team)) = (&self.services.rbac, team) else { return Ok(()) };
         let has_pool = action.pool.is_some() || self.services.catalog.pack_pool(&action.pack).await?.is_some();
-        if !has_pool || self.team == Some(self.user()) || rights.can_modify(self.user(), &action.reference).await? {
+        if !has_pool
+            || self.team == Some(self.user())
+            || rights.can_modify(Principal::parse(self.user()), &action.reference).await?
+        {
             return Ok(());
         }
         Err(Denial::TeamParameter {
@@ -157,16 +160,16 @@ impl Choice<'_> {
     }
 
     /// Fails unless the execution's user and the authors may use the pool.
-    async fn require_permission(&self, pool: &PoolName, mut users: Vec<String>) -> Result<()> {
+    async fn require_permission(&self, pool: &PoolName, mut users: Vec<OwnedPrincipal>) -> Result<()> {
         let Rbac::On(rights) = &self.services.rbac else { return Ok(()) };
         // Rules and their workflows run as the system user, whatever its roles are.
         let is_caller = matches!(self.request.source, ParameterSource::Caller);
         if is_caller || self.user() != self.services.settings.system_user {
-            users.insert(0, self.user().to_owned());
+            users.insert(0, OwnedPrincipal::parse(self.user()));
         }
         for user in users {
-            if !rights.can_use_pool(&user, pool).await? {
-                return Err(Denial::Pool { user, pool: pool.clone() }.into());
+            if !rights.can_use_pool(user.as_principal(), pool).await? {
+                return Err(Denial::Pool { user: user.to_string(), pool: pool.clone() }.into());
             }
         }
         Ok(())
@@ -178,15 +181,15 @@ pub async fn sensor_pool(services: &Services, sensor: &SensorType) -> Result<Poo
     let of_pack = services.catalog.pack_pool(&sensor.pack).await?;
     let Some(text) = sensor.pool.as_ref().or(of_pack.as_ref()) else { return Ok(PoolName::default()) };
     let team = principal_of_pack(services, &sensor.pack).await?;
-    let user = team.as_deref().unwrap_or(&services.settings.system_user);
+    let user = &team.as_ref().map_or_else(|| services.settings.system_user.clone(), ToString::to_string);
     let requires_keys = services.catalog.behavior(&sensor.pack).await?.requires_keys;
     let template = PoolTemplate { text, pack: &sensor.pack, user, requires_keys, authors: &[] };
     let pool = Box::pin(template.render(services, JsonMap::new())).await?;
     if let (Rbac::On(rights), Some(user)) = (&services.rbac, team)
         && !pool.is_default()
-        && !rights.can_use_pool(&user, &pool).await?
+        && !rights.can_use_pool(user.as_principal(), &pool).await?
     {
-        return Err(Denial::Pool { user, pool }.into());
+        return Err(Denial::Pool { user: user.to_string(), pool }.into());
     }
     Ok(pool)
 }

@@ -1,6 +1,6 @@
 //! Templates that yield the name of a pool. The name is shown to users, so they read no secrets.
 
-use model::{JsonMap, PoolName};
+use model::{JsonMap, OwnedPrincipal, PoolName};
 
 use super::{invalid, parse};
 use crate::datastore::DatastoreCaller;
@@ -15,7 +15,7 @@ pub(super) struct PoolTemplate<'a> {
     /// Set if missing keys are errors.
     pub requires_keys: bool,
     /// Its authors whom roles limit.
-    pub authors: &'a [String],
+    pub authors: &'a [OwnedPrincipal],
 }
 
 impl PoolTemplate<'_> {

@@ -50,7 +50,7 @@ impl AttemptSecrets {
         if !references.is_empty()
             && let Some(author) = limited_authors_of_defaults(services, &plan.action).await?.first()
         {
-            return Err(DomainError::Forbidden(Denial::SecretInDefaults { author: author.clone() }).into());
+            return Err(DomainError::Forbidden(Denial::SecretInDefaults { author: author.to_string() }).into());
         }
         references.extend(deferred.config_references()?);
         if reads_config {

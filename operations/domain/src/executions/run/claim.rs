@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::completion_triggers::reports_failure;
 use super::post_run::needs_post_run;
-use crate::access::acting::follow_pack;
+use crate::access::acting::{follow_pack, join_team, joined_team};
 use crate::executions::StoredExecution;
 use crate::executions::record::update::{advance, require_attempt, set_result, update, update_known};
 use crate::executions::wait::start_check::require_startable;
@@ -46,7 +46,7 @@ pub(crate) struct Start {
     /// Set if the runner starts nothing.
     outcome: Option<(Status, Value)>,
     needs_post_run: bool,
-    /// Set for the work of a team, which may have been renamed.
+    /// Set with RBAC: the team of the execution's pack may have changed.
     teams: Option<Arc<Teams>>,
 }
 
@@ -66,8 +66,7 @@ impl Start {
             }
             None => false,
         };
-        let has_team = execution.context.server.acting_team.is_present();
-        let teams = if has_team { Some(services.rbac.teams().await?) } else { None };
+        let teams = if services.rbac.is_on() { Some(services.rbac.teams().await?) } else { None };
         Ok(Self { claim, runner_info, outcome, needs_post_run, teams })
     }
 
@@ -75,6 +74,9 @@ impl Start {
         begin_attempt(execution, &self.claim, &self.runner_info, now)?;
         if let Some(teams) = &self.teams {
             follow_pack(teams, execution);
+            if let Some(team) = joined_team(teams, execution) {
+                join_team(team, execution);
+            }
         }
         if let Some((status, result)) = &self.outcome {
             advance(execution, *status, now)?;

@@ -1,6 +1,6 @@
 //! The configuration of a pack, as its workflows and action chains read it.
 
-use model::{Execution, Id, Object};
+use model::{Execution, Id, Object, OwnedPrincipal};
 use store::StoreExt;
 
 use crate::executions::admit::settings;
@@ -13,7 +13,7 @@ use crate::{Result, Services};
 
 /// Returns the configuration for a workflow, and masks its secrets in the execution from now on. `authors` are those whom
 /// roles limit.
-pub async fn workflow_config(services: &Services, workflow: &Execution, authors: &[String]) -> Result<Object> {
+pub async fn workflow_config(services: &Services, workflow: &Execution, authors: &[OwnedPrincipal]) -> Result<Object> {
     let pack = workflow.action.split('.').next().unwrap_or_default();
     let team = workflow.context.team_principal();
     let user = team.as_deref().or(workflow.user()).unwrap_or(&services.settings.system_user);
@@ -31,7 +31,7 @@ pub async fn workflow_config(services: &Services, workflow: &Execution, authors:
 pub async fn config_for_tasks(
     services: &Services,
     workflow: &Execution,
-    authors: &[String],
+    authors: &[OwnedPrincipal],
     is_cleanup: bool,
 ) -> Result<(Object, Option<Id>)> {
     let pack = workflow.action.split('.').next().unwrap_or_default();

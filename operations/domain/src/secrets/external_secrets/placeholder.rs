@@ -8,7 +8,7 @@ use std::fmt;
 use std::sync::LazyLock;
 
 use expr::placeholder::{DIGITS, PREFIX};
-use model::{Object, has_text};
+use model::{Object, Principal, has_text};
 use regex::Regex;
 use secret_source::SecretReference;
 use serde::{Deserialize, Serialize};
@@ -79,7 +79,10 @@ pub async fn check_rerun(services: &Services, user: Option<&str>, original: &Obj
     let is_changed = changes.iter().any(|(name, value)| original.get(name) != Some(value));
     let keeps_secret =
         original.iter().any(|(name, value)| has_text(changes.get(name).unwrap_or(value), &contains_placeholder));
-    if is_changed && keeps_secret && is_limited(services, user.unwrap_or(&services.settings.system_user)).await? {
+    if is_changed
+        && keeps_secret
+        && is_limited(services, Principal::parse(user.unwrap_or(&services.settings.system_user))).await?
+    {
         return Err(DomainError::Forbidden(Denial::ChangedTaskWithSecret));
     }
     Ok(())

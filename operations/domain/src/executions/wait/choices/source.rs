@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use expr::{KeyLookup, KeyRequest};
 use model::schema::{ChoiceList, ChoiceSource};
-use model::{Action, Scope};
+use model::{Action, OwnedPrincipal, Scope};
 
 use crate::access::rights;
 use crate::datastore::DatastoreCaller;
@@ -18,7 +18,8 @@ pub(super) struct Source<'a> {
     parameter: &'a str,
     from: ChoiceSource<'a>,
     /// The action's team, or its author if roles limit that user. Empty for what an administrator has installed.
-    pub readers: Vec<String>,
+    pub readers: Vec<OwnedPrincipal>,
+    user: String,
 }
 
 impl<'a> Source<'a> {
@@ -29,7 +30,8 @@ impl<'a> Source<'a> {
         from: ChoiceSource<'a>,
     ) -> Result<Self> {
         let readers = rights::limited(services, &author_of_action(services, action).await?).await?;
-        Ok(Self { services, action, parameter, from, readers })
+        let user = readers.first().map_or_else(|| services.settings.system_user.clone(), ToString::to_string);
+        Ok(Self { services, action, parameter, from, readers, user })
     }
 
     /// Returns the error for a reason that continues the source's name, such as "doesn't exist".
@@ -54,6 +56,6 @@ impl<'a> Source<'a> {
 
     /// Returns the user in whose name the source is read.
     pub(super) fn user(&self) -> &str {
-        self.readers.first().unwrap_or(&self.services.settings.system_user)
+        &self.user
     }
 }

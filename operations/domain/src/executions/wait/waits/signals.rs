@@ -9,7 +9,7 @@ use std::time::Duration;
 use bus::Queue;
 use model::execution::wait::{KeptSignal, Signal, signal_address};
 use model::resource::stored_json;
-use model::{Execution, Id, Object, Resource, Timestamp, Versioned};
+use model::{Execution, Id, Object, OwnedPrincipal, Resource, Timestamp, Versioned};
 use serde_json::Value;
 use store::{Batch, Condition, Order, Query, StoreExt};
 
@@ -35,7 +35,7 @@ pub struct NewSignal<'a> {
     /// Limits the signal to the waits of this workflow.
     pub execution: Option<Id>,
     /// The user who sends it, then the authors of the workflow that does. Empty for a callback.
-    pub senders: Vec<String>,
+    pub senders: Vec<OwnedPrincipal>,
     pub keep: Duration,
 }
 
@@ -58,7 +58,7 @@ pub async fn send(services: &Services, new: NewSignal<'_>) -> Result<SignalOutco
         None => None,
     };
     let (now, address) = (services.now(), signal_address(signal_name("name", name)?, run));
-    let signal = Signal { data, query, sent_by: senders.first().cloned(), sent_at: now };
+    let signal = Signal { data, query, sent_by: senders.first().map(ToString::to_string), sent_at: now };
     let kept = KeptSignal { id: Id::fresh(now), address, signal, senders, expires_at: now.saturating_add(keep) };
     let waits = Query::eq(if run.is_some() { "run_signal" } else { "signal" }, address)
         .order(Order::Asc("start_timestamp"))
@@ -100,7 +100,7 @@ async fn is_full(services: &Services, new: &KeptSignal) -> Result<bool> {
 }
 
 /// Returns the run that the id of a workflow or of a wait stands for, if the senders may signal it.
-async fn addressed_run(services: &Services, id: Id, senders: &[String]) -> Result<Id> {
+async fn addressed_run(services: &Services, id: Id, senders: &[OwnedPrincipal]) -> Result<Id> {
     let found = services.store.read::<Execution>(id).await?.ok_or_else(|| DomainError::unknown_id(id))?;
     require_senders(services, senders, &found).await?;
     match found.wait {
@@ -111,13 +111,14 @@ async fn addressed_run(services: &Services, id: Id, senders: &[String]) -> Resul
     }
 }
 
-async fn require_senders(services: &Services, senders: &[String], execution: &Execution) -> Result<()> {
+async fn require_senders(services: &Services, senders: &[OwnedPrincipal], execution: &Execution) -> Result<()> {
     let Rbac::On(rights) = &services.rbac else { return Ok(()) };
     let action = execution.governing_action().unwrap_or(&execution.action);
-    let is_own = senders.iter().any(|sender| execution.user() == Some(sender.as_str()));
+    let is_own = senders.iter().any(|sender| execution.context.requester() == Some(sender.as_principal()));
     let teams = rights.teams().await?;
     let of_team = execution.nested_runs.iter().rfind(|action| teams.of_ref(action).is_some());
     for sender in senders {
+        let sender = sender.as_principal();
         if let Some(nested) = of_team
             && rights.can_execute(sender, nested).await?
             && !rights.has_only_as_shared(sender, nested).await?
@@ -127,7 +128,7 @@ async fn require_senders(services: &Services, senders: &[String], execution: &Ex
         require_execute(services, sender, action).await?;
         // Other teams run a shared action too.
         if !is_own && rights.has_only_as_shared(sender, action).await? {
-            return Err(Denial::Signal { user: sender.clone() }.into());
+            return Err(Denial::Signal { user: sender.to_string() }.into());
         }
     }
     Ok(())
