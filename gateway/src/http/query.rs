@@ -91,6 +91,11 @@ impl Query {
 
     /// Returns the query as a `T`, whose fields are `parameters`.
     pub(super) fn read<T: DeserializeOwned>(&self, parameters: &[QueryParameter]) -> Result<T> {
+        model::input::read(&Value::Object(self.fields(parameters)?))
+            .map_err(|error| ApiError::bad_request(format!("Invalid query parameter: {error}")))
+    }
+
+    fn fields(&self, parameters: &[QueryParameter]) -> Result<Object> {
         let mut fields = Object::new();
         for QueryParameter { name, kind, .. } in parameters {
             let value: Option<Value> = match kind {
@@ -104,8 +109,7 @@ impl Query {
             };
             fields.extend(value.map(|value| (name.clone(), value)));
         }
-        model::input::read(&Value::Object(fields))
-            .map_err(|error| ApiError::bad_request(format!("Invalid query parameter: {error}")))
+        Ok(fields)
     }
 
     /// Returns the last value of a parameter, as it is.

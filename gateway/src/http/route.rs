@@ -6,7 +6,6 @@ pub use api::Service;
 use api::{Endpoint, Media, Payload};
 use auth::Permission;
 use futures::future::BoxFuture;
-use futures::{FutureExt, TryFutureExt};
 use http::{Method, StatusCode};
 use model::AuditEvent;
 use schemars::{Schema, SchemaGenerator};
@@ -165,7 +164,10 @@ impl Route {
             status: E::STATUS,
             body: Content::of::<E::Body>(),
             response: Content::of::<E::Response>(),
-            handler: |ctx| E::from_parameters(ctx.params.values()).handle(ctx).map_ok(Reply::from).boxed(),
+            handler: |ctx| {
+                let endpoint = E::from_parameters(ctx.params.values());
+                Box::pin(async move { endpoint.handle(ctx).await.map(Reply::from) })
+            },
             query: |generator| Some(generator.subschema_for::<E::Query>()),
             query_parameters: OnceLock::new(),
             body_schema: OnceLock::new(),

@@ -1,7 +1,10 @@
 //! Errors of the installation of packs.
 
+use std::any::Any;
+
 use domain::DomainError;
 use store::StoreError;
+use tokio::task::JoinHandle;
 
 pub type Result<T, E = InstallError> = std::result::Result<T, E>;
 
@@ -47,10 +50,18 @@ impl From<InstallError> for DomainError {
     }
 }
 
+/// Isn't generic, because Tokio's task machinery is compiled again for each type of function and result.
+fn spawn_erased(work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send>) -> JoinHandle<Box<dyn Any + Send>> {
+    tokio::task::spawn_blocking(work)
+}
+
 /// Runs a function on a blocking thread; a panic there is returned as an internal error.
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
-    match tokio::task::spawn_blocking(work).await {
-        Ok(done) => done,
-        Err(error) => Err(DomainError::Internal(format!("file operation failed: {error}")).into()),
-    }
+    let task = spawn_erased(Box::new(move || Box::new(work())));
+    let reason = match task.await.map(|done| done.downcast::<Result<T>>()) {
+        Ok(Ok(done)) => return *done,
+        Ok(Err(_)) => "its result has another type".to_owned(),
+        Err(error) => error.to_string(),
+    };
+    Err(DomainError::Internal(format!("file operation failed: {reason}")).into())
 }

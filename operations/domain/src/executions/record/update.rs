@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bus::{Change, Event, Queue};
+use futures::future::BoxFuture;
 use model::{Execution, GrantedPermit, Id, Permit, ResultValue, Status, Timestamp, Versioned};
 use serde_json::{Value, json};
 use store::{Batch, StoreError, StoreExt};
@@ -36,36 +37,49 @@ pub(crate) async fn update_known(
 pub async fn change_stored(
     services: &Services,
     id: Id,
-    mut known: Option<Versioned<Execution>>,
+    known: Option<Versioned<Execution>>,
     expected: Option<u64>,
     mut change: impl FnMut(&mut Execution, Timestamp) -> Result<bool> + Send,
 ) -> Result<StoredExecution> {
-    loop {
-        let mut current = match known.take() {
-            Some(known) => known,
-            None => services.store.read::<Execution>(id).await?.ok_or_else(|| DomainError::unknown_id(id))?,
-        };
-        if expected.is_some_and(|expected| expected != current.rev) {
-            return Err(DomainError::Superseded(format!("{id} was changed by another request at the same time")));
-        }
-        let (was, logged, held) = (current.status, current.log.len(), current.permits.clone());
-        let former_blob = current.result.as_ref().and_then(ResultValue::blob);
-        if !change(&mut current.doc, services.now())? {
-            return Ok(Arc::new(current));
-        }
-        match write(services, current, &held).await {
-            Ok(written) => {
-                publish_write(services, &written, was, logged).await;
-                let blob = written.result.as_ref().and_then(ResultValue::blob);
-                if let Some(replaced) = former_blob.filter(|_| former_blob != blob) {
-                    results::delete_blob(services, id, replaced).await;
-                }
-                return Ok(written);
+    compare_and_set(services, id, known, expected, &mut change).await
+}
+
+/// Is boxed and not generic, so that it is compiled once instead of for each change.
+fn compare_and_set<'a>(
+    services: &'a Services,
+    id: Id,
+    mut known: Option<Versioned<Execution>>,
+    expected: Option<u64>,
+    change: &'a mut (dyn FnMut(&mut Execution, Timestamp) -> Result<bool> + Send),
+) -> BoxFuture<'a, Result<StoredExecution>> {
+    Box::pin(async move {
+        loop {
+            let mut current = match known.take() {
+                Some(known) => known,
+                None => services.store.read::<Execution>(id).await?.ok_or_else(|| DomainError::unknown_id(id))?,
+            };
+            if expected.is_some_and(|expected| expected != current.rev) {
+                return Err(DomainError::Superseded(format!("{id} was changed by another request at the same time")));
             }
-            Err(error) if error.is_stale() => {}
-            Err(error) => return Err(error.into()),
+            let (was, logged, held) = (current.status, current.log.len(), current.permits.clone());
+            let former_blob = current.result.as_ref().and_then(ResultValue::blob);
+            if !change(&mut current.doc, services.now())? {
+                return Ok(Arc::new(current));
+            }
+            match write(services, current, &held).await {
+                Ok(written) => {
+                    publish_write(services, &written, was, logged).await;
+                    let blob = written.result.as_ref().and_then(ResultValue::blob);
+                    if let Some(replaced) = former_blob.filter(|_| former_blob != blob) {
+                        results::delete_blob(services, id, replaced).await;
+                    }
+                    return Ok(written);
+                }
+                Err(error) if error.is_stale() => {}
+                Err(error) => return Err(error.into()),
+            }
         }
-    }
+    })
 }
 
 /// Stores a changed execution, which had the permits `held`. The same commit inserts and deletes the documents of its
