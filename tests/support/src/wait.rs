@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 pub const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 const FIRST_INTERVAL: Duration = Duration::from_millis(2);
+/// A request costs a debug build several milliseconds, so earlier ones would only delay what they wait for.
+const FIRST_REMOTE_INTERVAL: Duration = Duration::from_millis(25);
 /// Longest intervals between checks within the process, and between requests to another one.
 const LOCAL_INTERVAL: Duration = Duration::from_millis(8);
 const REMOTE_INTERVAL: Duration = Duration::from_millis(100);
@@ -57,7 +59,8 @@ pub async fn eventually_within<T, F: Future<Output = Option<T>>>(
     timeout: Duration,
     condition: impl FnMut() -> F,
 ) -> T {
-    Deadline { max_interval: REMOTE_INTERVAL, ..Deadline::after(timeout) }.poll(what, condition).await
+    let (interval, max_interval) = (FIRST_REMOTE_INTERVAL, REMOTE_INTERVAL);
+    Deadline { interval, max_interval, ..Deadline::after(timeout) }.poll(what, condition).await
 }
 
 /// Calls `condition` until it holds. Panics with `what` if it doesn't after `timeout`.

@@ -24,7 +24,7 @@ older.flow:
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mistral_workflow_runs_and_continues_from_its_failed_task() -> Result<()> {
-    let bed = Bed::new().await?;
+    let bed = Bed::with_settings(&[]).await?;
     let action = "name: flow\nrunner_type: mistral-v2\nentry_point: workflows/flow.yaml\n\
                   parameters: {tempfile: {type: string, required: true}}\n";
     bed.older_pack(&[("actions/workflows/flow.yaml", MISTRAL), ("actions/flow.yaml", action)]).await?;
@@ -74,7 +74,7 @@ older.reverse:
 
 #[tokio::test(flavor = "multi_thread")]
 async fn translated_mistral_workflow_has_the_same_output() -> Result<()> {
-    let bed = Bed::new().await?;
+    let bed = Bed::with_settings(&[]).await?;
     let translate = |name: &str, text: &str| -> Result<(bool, String, String)> {
         let file = bed.file(name, text)?;
         let output = Command::new(binary("squall")).args(["workflow", "convert"]).arg(file).output()?;
