@@ -1,10 +1,10 @@
-//! The SSH logins of a workflow in each edition, and `squall doctor` on the ssh configuration.
+//! The SSH logins of a workflow in each edition and of a node without `ssh`, and `squall doctor` on the ssh configuration.
 
 use anyhow::Result;
 use e2e::{Node, NodeOptions, repo};
 use serde_json::{Map, json};
 use test_support::TEST_TIMEOUT;
-use test_support::sshd::Sshd;
+use test_support::sshd::{Sshd, output};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn tasks_share_a_login_in_edition_2() -> Result<()> {
@@ -52,6 +52,74 @@ async fn tasks_share_a_login_in_edition_2() -> Result<()> {
     Ok(())
 }
 
+/// `PORT` and `DIR` are those of the sshd. Only a login through `gate` comes from another address than 127.0.0.99.
+const ROUTES: &str = r#"
+Include DIR/absent/*.conf DIR/*.conf
+Host PLAIN # plain
+    Port 1
+host=plain "quoted" w?b* !web9
+    HostName = "127.0.0.2" # moved
+Host 3
+    HostName 127.0.0.%h
+Match originalhost web9,inner !host other
+    HostName 127.0.0.4
+Match user nobody
+    Port 1
+Match host 127.0.0.4 !originalhost web9
+    ProxyJump gate
+Match exec false
+    ServerAliveInterval 5
+Match originalhost probed exec false
+    Port 1
+Host canonical
+    CanonicalizeHostname yes
+Match final host 127.0.0.*
+    Port PORT
+Host *
+    HostName 127.0.0.1
+    ProxyJump none
+    BindAddress 127.0.0.99
+    IdentityFile DIR/key
+    StrictHostKeyChecking no
+"#;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn node_without_ssh_takes_the_routes_of_openssh_or_refuses() -> Result<()> {
+    let Some(sshd) = Sshd::listening("0.0.0.0") else { return Ok(()) };
+    let (directory, config) =
+        (sshd.directory.path().display().to_string(), sshd.at("ssh_config").display().to_string());
+    let routes = ROUTES.replace("PORT", &sshd.port.to_string()).replace("DIR", &directory);
+    std::fs::write(&config, format!("User {}{routes}", sshd.user))?;
+    let env =
+        [("PATH", "/nonexistent"), ("SQUALL_SSH__CONFIG_FILE", config.as_str()), ("SQUALL_SSH__HOST_KEYS", "off")];
+    let node =
+        Node::start_with(NodeOptions { env: env.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec() })
+            .await?;
+    let api = node.admin().await?;
+    let run = async |hosts: &str| {
+        let id = api.run("core.remote", json!({"hosts": hosts, "cmd": "echo $USER $SSH_CONNECTION"})).await?;
+        anyhow::Ok(api.finished(&id, TEST_TIMEOUT).await["result"].clone())
+    };
+    for (included, hosts) in [(5, "plain,quoted,web1,web9,3,inner,other,included"), (6, "included")] {
+        std::fs::write(sshd.at("more.conf"), format!("Host included\n HostName 127.0.0.{included}"))?;
+        std::fs::set_permissions(sshd.at("more.conf"), std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
+        let result = run(hosts).await?;
+        for host in hosts.split(',') {
+            let printed = output("ssh", &["-G", "-F", &config, host]);
+            let theirs = ["user ", "hostname ", "port ", "proxyjump "]
+                .map(|keyword| printed.lines().find_map(|line| line.strip_prefix(keyword)).unwrap_or_default());
+            let seen = Vec::from_iter(result[host]["stdout"].as_str().unwrap_or_default().split(' '));
+            let [user, source, _, address, port] = seen[..] else { panic!("{host}: {result:#}") };
+            assert_eq!([user, address, port, if source == "127.0.0.99" { "" } else { "gate" }], theirs, "{host}");
+        }
+    }
+    let (logins, refused) = (sshd.logins(), run("probed,canonical").await?.to_string());
+    for reason in ["line 18: Port in this Match block isn't understood", "line 20: CanonicalizeHostname isn't"] {
+        assert!(refused.contains(reason) && sshd.logins() == logins, "{refused}");
+    }
+    Ok(())
+}
+
 #[test]
 fn doctor_checks_the_ssh_configuration() -> Result<()> {
     let directory = tempfile::tempdir()?;
@@ -62,7 +130,8 @@ fn doctor_checks_the_ssh_configuration() -> Result<()> {
         ("Port 2", path.as_str(), "ok    ssh: OpenSSH accepts"),
         ("# Port 2", "/nonexistent", "ok    ssh: "),
         ("Prot 2", &path, "FAIL  ssh: OpenSSH rejects"),
-        ("Port 2", "/nonexistent", "FAIL  ssh: ssh.config_file needs OpenSSH's client"),
+        ("Port 2", "/nonexistent", "ok    ssh: Squall reads"),
+        ("Prot 2", "/nonexistent", "line 1: Prot isn't understood without OpenSSH's client"),
     ] {
         repo::write(root, "ssh_config", config)?;
         let mut doctor = std::process::Command::new(e2e::binary("squall"));

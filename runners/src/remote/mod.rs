@@ -140,7 +140,7 @@ async fn check_key_file(run: &Attempt<'_>, login: &Object, parameter: &str) -> R
 fn check_node_credentials(run: &Attempt<'_>, login: &Object) -> Result<(), AttemptError> {
     let Some(team) = run.execution.context.server.acting_team.as_deref() else { return Ok(()) };
     let has_own = text(login, "password").is_some() || text(login, "private_key").is_some();
-    if has_own || run.host.options.ssh.teams.iter().any(|allowed| allowed == team) {
+    if has_own || run.host.options.ssh.lends_credentials_to(Some(team)) {
         return Ok(());
     }
     Err(AttemptError(format!(

@@ -66,6 +66,11 @@ impl Default for SshOptions {
 }
 
 impl SshOptions {
+    /// Returns `true` if work of this team, or of none, may log in with the node's keys and agent.
+    pub fn lends_credentials_to(&self, team: Option<&str>) -> bool {
+        team.is_none_or(|team| self.teams.iter().any(|allowed| allowed == team))
+    }
+
     /// Returns the file of known hosts; `None` if it isn't configured and there is no home directory.
     pub fn known_hosts_file(&self) -> Option<PathBuf> {
         self.known_hosts.clone().or_else(|| home().map(|home| home.join(".ssh/known_hosts")))

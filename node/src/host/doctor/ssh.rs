@@ -2,19 +2,24 @@
 
 use std::path::Path;
 
-use runners::remote::ssh::check_config;
+use runners::remote::ssh::{ConfigState, check_config};
 
 use super::Finding;
 
 pub(super) async fn check(file: &Path) -> Finding {
     let name = file.display();
     match Box::pin(check_config(file)).await {
-        Ok(0) => Finding::warning(
+        Ok(ConfigState::Missing) => Finding::warning(
             "ssh",
             format!("{name} doesn't exist, so all hosts are reached directly"),
             "Create the file, or correct ssh.config_file.",
         ),
-        Ok(files) => Finding::ok("ssh", format!("OpenSSH accepts {name} (included files: {})", files - 1)),
+        Ok(ConfigState::ReadByOpenSsh { included_files }) => {
+            Finding::ok("ssh", format!("OpenSSH accepts {name} (included files: {included_files})"))
+        }
+        Ok(ConfigState::ReadByNode) => {
+            Finding::ok("ssh", format!("Squall reads {name} itself, because OpenSSH's client isn't installed"))
+        }
         Err(error) => Finding::failure(
             "ssh",
             error.to_string(),

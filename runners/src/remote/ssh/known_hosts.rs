@@ -14,7 +14,7 @@ use super::file_stamp::FileStamp;
 use super::patterns::matches_patterns;
 use crate::blocking_read;
 
-const MAX_FILE_BYTES: u64 = 256 * 1024 * 1024;
+pub const MAX_KNOWN_HOSTS_BYTES: u64 = 256 * 1024 * 1024;
 const MAX_REMEMBERED_NAMES: usize = 100_000;
 
 /// Key of a line whose names match a host.
@@ -57,6 +57,7 @@ struct Search {
 }
 
 struct HashedName {
+    text: String,
     salted: Hmac<Sha1>,
     hash: Vec<u8>,
 }
@@ -66,18 +67,28 @@ impl KnownHosts {
     pub fn refresh(&mut self, file: &Path) -> io::Result<()> {
         let stamp = FileStamp::read(file)?;
         if stamp != self.stamp {
-            let bytes = if stamp.is_some() { blocking_read::read(file, MAX_FILE_BYTES)? } else { Vec::new() };
+            let bytes = if stamp.is_some() { blocking_read::read(file, MAX_KNOWN_HOSTS_BYTES)? } else { Vec::new() };
             let old = std::mem::replace(self, Self { stamp, ..Self::default() });
             self.add_lines(&String::from_utf8_lossy(&bytes));
-            // `ssh` adds hosts at the end, which leaves the comparisons with all earlier lines valid.
-            let same = old.hashed.iter().zip(&self.hashed).take_while(|(old, new)| old.0.hash == new.0.hash).count();
-            self.searches = old.searches;
-            for search in self.searches.values_mut() {
-                search.next = search.next.min(same);
-                search.matches.retain(|at| *at < same);
-            }
+            self.keep_searches(old);
         }
         Ok(())
+    }
+
+    /// Takes over the comparisons with an earlier version of the file. Names that it had keep their order in `hashed`,
+    /// and new ones follow, so after any edit only the new ones have to be compared.
+    fn keep_searches(&mut self, old: Self) {
+        let positions: HashMap<_, _> =
+            old.hashed.iter().enumerate().map(|(at, (name, _))| (&name.text, at)).rev().collect();
+        let position = |(name, _): &(HashedName, usize)| positions.get(&name.text).copied();
+        self.hashed.sort_by_cached_key(|entry| position(entry).unwrap_or(usize::MAX));
+        let former: Vec<usize> = self.hashed.iter().map_while(position).collect();
+        let moved = |from: usize| former.partition_point(|at| *at < from);
+        self.searches = old.searches;
+        for search in self.searches.values_mut() {
+            search.next = moved(search.next);
+            search.matches = search.matches.iter().flat_map(|at| moved(*at)..moved(at + 1)).collect();
+        }
     }
 
     /// Adds a host to the file. Blocks.
@@ -166,7 +177,7 @@ impl HashedName {
     fn parse(text: &str) -> Option<Self> {
         let (salt, hash) = text.split_once('|')?;
         let salted = Hmac::new_from_slice(&BASE64_STANDARD.decode(salt).ok()?).ok()?;
-        Some(Self { salted, hash: BASE64_STANDARD.decode(hash).ok()? })
+        Some(Self { text: text.to_owned(), salted, hash: BASE64_STANDARD.decode(hash).ok()? })
     }
 
     fn matches(&self, name: &str) -> bool {
@@ -177,6 +188,23 @@ impl HashedName {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_new_hashed_names_are_compared_after_an_edit() {
+        let index_of = |names: &[&str]| {
+            let mut index = KnownHosts::default();
+            for name in names {
+                let hash = Hmac::<Sha1>::new_from_slice(b"salt").unwrap().chain_update(name).finalize().into_bytes();
+                index.add_lines(&format!("|1|c2FsdA==|{} ssh-ed25519 AAAA\n", BASE64_STANDARD.encode(hash)));
+            }
+            index
+        };
+        let (mut old, mut new) = (index_of(&["gone", "web", "db"]), index_of(&["new", "db", "web", "web"]));
+        assert_eq!(["gone", "web", "new"].map(|name| old.search_hashed(name)), [vec![0], vec![1], vec![]]);
+        new.keep_searches(old);
+        assert_eq!(new.searches["web"].next, 3);
+        assert_eq!(["gone", "web", "new"].map(|name| new.search_hashed(name)), [vec![], vec![2, 3], vec![0]]);
+    }
 
     #[test]
     fn names_patterns_and_markers() {

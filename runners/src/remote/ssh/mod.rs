@@ -24,13 +24,16 @@ mod proxy_command;
 mod route;
 mod transport;
 
+use std::path::PathBuf;
+
 use model::Object;
 
-pub use config::check_config;
+pub use config::{ConfigState, check_config};
 pub use connection::Connection;
 pub use credentials::is_key_text;
 pub use error::ConnectError;
 pub use kept::Reuse;
+pub use known_hosts::MAX_KNOWN_HOSTS_BYTES;
 pub use plan::{Destination, NoRoute};
 pub use route::{Route, Via};
 
@@ -62,6 +65,11 @@ impl SshClient {
         execution: &str,
     ) -> Result<Vec<Destination>, AttemptError> {
         Box::pin(plan::destinations(self, parameters, team, execution)).await
+    }
+
+    /// Returns the ssh configuration's file, if it exists, and then those that it includes.
+    pub async fn config_files(&self) -> Result<Vec<PathBuf>, AttemptError> {
+        Ok(Box::pin(self.resolver.snapshot()).await?.map(|snapshot| snapshot.files()).unwrap_or_default())
     }
 
     /// Returns a connection that no other attempt uses. A kept one is returned only after the host has opened a channel

@@ -2,19 +2,28 @@
 
 /// Returns `true` if a pattern matches and none that begins with `!` does.
 pub fn matches_patterns<'a>(host: &str, patterns: impl Iterator<Item = &'a str>) -> bool {
+    matches_by(host, patterns, u8::eq_ignore_ascii_case)
+}
+
+/// Like [`matches_patterns`], but case-sensitive.
+pub fn matches_patterns_with_case<'a>(name: &str, patterns: impl Iterator<Item = &'a str>) -> bool {
+    matches_by(name, patterns, |a, b| a == b)
+}
+
+fn matches_by<'a>(host: &str, patterns: impl Iterator<Item = &'a str>, is_equal: fn(&u8, &u8) -> bool) -> bool {
     let mut found = false;
     for pattern in patterns {
         match pattern.strip_prefix('!') {
-            Some(pattern) if fits(host.as_bytes(), pattern.as_bytes()) => return false,
+            Some(pattern) if fits(host.as_bytes(), pattern.as_bytes(), is_equal) => return false,
             Some(_) => {}
-            None => found |= fits(host.as_bytes(), pattern.as_bytes()),
+            None => found |= fits(host.as_bytes(), pattern.as_bytes(), is_equal),
         }
     }
     found
 }
 
 /// Matches a pattern in which `*` stands for any text and `?` for one character.
-fn fits(host: &[u8], pattern: &[u8]) -> bool {
+fn fits(host: &[u8], pattern: &[u8], is_equal: fn(&u8, &u8) -> bool) -> bool {
     // Item `n` is `true` if the pattern so far matches the first `n` characters.
     let mut matches = vec![false; host.len() + 1];
     matches[0] = true;
@@ -26,7 +35,7 @@ fn fits(host: &[u8], pattern: &[u8]) -> bool {
             matches.rotate_right(1);
             matches[0] = false;
             for (matches, there) in matches[1..].iter_mut().zip(host) {
-                *matches &= *c == b'?' || c.eq_ignore_ascii_case(there);
+                *matches &= *c == b'?' || is_equal(c, there);
             }
         }
     }
@@ -42,8 +51,8 @@ mod tests {
         for (pattern, yes, no) in
             [("*", "a", "\u{0}"), ("a?c", "abc", "ac"), ("*.x", "b.x", "b.xy"), ("a*b*c", "aXbYc", "aXc")]
         {
-            assert!(fits(yes.as_bytes(), pattern.as_bytes()), "{pattern} {yes}");
-            assert!(pattern == "*" || !fits(no.as_bytes(), pattern.as_bytes()), "{pattern} {no}");
+            assert!(matches_patterns(yes, std::iter::once(pattern)), "{pattern} {yes}");
+            assert!(pattern == "*" || !matches_patterns(no, std::iter::once(pattern)), "{pattern} {no}");
         }
     }
 }

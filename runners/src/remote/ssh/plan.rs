@@ -258,13 +258,13 @@ impl Planner<'_> {
     }
 
     fn agent(&self, config: &HostConfig, tokens: &Tokens<'_>) -> Result<Option<PathBuf>, ConfigError> {
-        if self.team.is_some_and(|team| !self.options.teams.iter().any(|allowed| allowed == team)) {
+        if !self.options.lends_credentials_to(self.team) {
             return Ok(None);
         }
         Ok(match config.identity_agent.as_deref() {
             None | Some("SSH_AUTH_SOCK") => self.options.agent.clone(),
             Some("none") => None,
-            Some(socket) => match socket.strip_prefix('$') {
+            Some(socket) => match socket.strip_prefix('$').filter(|name| !name.starts_with('{')) {
                 Some(variable) => std::env::var_os(variable).map(PathBuf::from),
                 None => Some(tokens.path(socket)?),
             },

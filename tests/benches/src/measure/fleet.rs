@@ -98,6 +98,8 @@ async fn known_hosts(bench: &Bench, fleet: &Fleet) -> Result<()> {
         first / short,
         later / short
     );
+    finish(Command::new("ssh-keygen").args(["-q", "-R", "other0.example.test", "-f"]).arg(&file)).await?;
+    println!("with hashed names, after the removal of one: {:.2} times", cpu_millis(1).await? / short);
     Ok(())
 }
 

@@ -29,9 +29,13 @@ pub enum Proxy {
 
 impl HostConfig {
     pub(super) fn parse(settings: &str) -> Result<Self, ConfigError> {
+        Self::from_settings(settings.lines().filter_map(|line| line.split_once(' ')))
+    }
+
+    pub(super) fn from_settings<'a>(settings: impl Iterator<Item = (&'a str, &'a str)>) -> Result<Self, ConfigError> {
         let mut config = Self::default();
         let (mut passes_descriptor, mut unsupported_binding) = (false, None);
-        for (keyword, value) in settings.lines().filter_map(|line| line.split_once(' ')) {
+        for (keyword, value) in settings {
             // OpenSSH has already expanded the tokens of some paths, perhaps with the placeholder.
             let with_user_token = |path: &str| path.replace('%', "%%").replace(UNSET_USER, "%r");
             match (keyword, value) {

@@ -1,5 +1,7 @@
 //! The node's ssh configuration. OpenSSH itself interprets it, and its answers are cached until one of the files changes.
+//! A node without OpenSSH's client uses `fallback`.
 
+mod fallback;
 mod host_config;
 mod openssh;
 mod tokens;
@@ -29,8 +31,15 @@ const PROBE_HOST: &str = "squall.invalid";
 pub enum ConfigError {
     #[error("ssh configuration {}: {error}", file.display())]
     Unreadable { file: PathBuf, error: io::Error },
-    #[error("ssh.config_file needs OpenSSH's client, ssh, on the node's PATH: {0}")]
-    NoClient(io::Error),
+    #[error("OpenSSH's client, ssh, isn't on the node's PATH")]
+    NoClient,
+    #[error("OpenSSH's client, ssh, can't be started: {0}")]
+    ClientFailed(io::Error),
+    #[error(
+        "{}, line {line}: {setting} isn't understood without OpenSSH's client. Correct the line, or install ssh on the node",
+        file.display()
+    )]
+    NeedsClient { file: PathBuf, line: usize, setting: String },
     #[error("OpenSSH rejects the ssh configuration: {0}")]
     Rejected(String),
     #[error("OpenSSH takes too long to read the ssh configuration. Check its Match exec commands")]
@@ -52,6 +61,8 @@ pub struct Snapshot {
     included: Vec<SourceFile>,
     /// OpenSSH may pass names to a shell while it reads the files.
     can_run_commands: bool,
+    /// OpenSSH wasn't there to list the included files.
+    lacks_client: bool,
     hosts: Cache<Target, Arc<HostConfig>>,
 }
 
@@ -62,12 +73,24 @@ struct SourceFile {
     bytes: Vec<u8>,
 }
 
-/// Checks that OpenSSH is installed and accepts the file, and that its settings for all hosts are supported. Returns the
-/// number of files that it reads, which is 0 if the file is missing.
-pub async fn check_config(file: &Path) -> Result<usize, ConfigError> {
-    let Some(snapshot) = Resolver::new(Some(file.to_owned())).snapshot().await? else { return Ok(0) };
+/// Result of [`check_config`].
+#[derive(Debug)]
+pub enum ConfigState {
+    Missing,
+    ReadByOpenSsh { included_files: usize },
+    ReadByNode,
+}
+
+/// Checks that the file is valid, and that its settings for all hosts are supported.
+pub async fn check_config(file: &Path) -> Result<ConfigState, ConfigError> {
+    let Some(snapshot) = Resolver::new(Some(file.to_owned())).snapshot().await? else {
+        return Ok(ConfigState::Missing);
+    };
     snapshot.resolve(&probe()).await?;
-    Ok(1 + snapshot.included.len())
+    match openssh::included_files(&snapshot.main, &probe()).await {
+        Err(ConfigError::NoClient) => Ok(ConfigState::ReadByNode),
+        files => Ok(ConfigState::ReadByOpenSsh { included_files: files?.len() }),
+    }
 }
 
 fn probe() -> Target {
@@ -86,7 +109,21 @@ impl Resolver {
         let mut included = Vec::new();
         if main.lines_with("include").next().is_some() {
             // A pattern may match other files than last time.
-            for path in openssh::included_files(&main, &probe()).await? {
+            let paths = match openssh::included_files(&main, &probe()).await {
+                // The fallback reads them for each host, so its answers last for one execution.
+                Err(ConfigError::NoClient) => {
+                    let hosts = Cache::new(MAX_CACHED_HOSTS);
+                    return Ok(Some(Arc::new(Snapshot {
+                        main,
+                        included,
+                        can_run_commands: false,
+                        lacks_client: true,
+                        hosts,
+                    })));
+                }
+                paths => paths?,
+            };
+            for path in paths {
                 included.extend(SourceFile::read(path).await?);
             }
         }
@@ -100,7 +137,13 @@ impl Resolver {
         // With a token in `Include`, each host may have other files, which could contain anything.
         let can_run_commands = has("match", "exec") || has("include", "%");
         let is_volatile = can_run_commands || has("match", "localnetwork") || has("canonicalizehostname", "");
-        let snapshot = Arc::new(Snapshot { main, included, can_run_commands, hosts: Cache::new(MAX_CACHED_HOSTS) });
+        let snapshot = Arc::new(Snapshot {
+            main,
+            included,
+            can_run_commands,
+            lacks_client: false,
+            hosts: Cache::new(MAX_CACHED_HOSTS),
+        });
         *latest = (!is_volatile).then(|| snapshot.clone());
         Ok(Some(snapshot))
     }
@@ -116,8 +159,25 @@ impl Snapshot {
         if self.main.lines_with("").all(|line| line.trim().is_empty()) {
             return Ok(Arc::default());
         }
-        let ask = async { Ok(Arc::new(HostConfig::parse(&openssh::settings(&self.main, target).await?)?)) };
+        let ask = async { self.look_up(target).await.map(Arc::new) };
         self.hosts.get_or_insert_async(target, Box::pin(ask)).await
+    }
+
+    /// Returns the main file, and then those that it includes.
+    pub fn files(&self) -> Vec<PathBuf> {
+        std::iter::once(&self.main).chain(&self.included).map(|file| file.path.clone()).collect()
+    }
+
+    async fn look_up(&self, target: &Target) -> Result<HostConfig, ConfigError> {
+        if !self.lacks_client {
+            match openssh::settings(&self.main, target).await {
+                Err(ConfigError::NoClient) => {}
+                settings => return HostConfig::parse(&settings?),
+            }
+        }
+        let (file, bytes, target) = (self.main.path.clone(), self.main.bytes.clone(), target.clone());
+        let read = blocking_read::run_with_timeout(READ_TIMEOUT, move || Ok(fallback::resolve(&file, &bytes, &target)));
+        read.await.map_err(|error| ConfigError::Unreadable { file: self.main.path.clone(), error })?
     }
 }
 

@@ -108,7 +108,11 @@ async fn ask(file: &SourceFile, target: &Target, options: &QueryOptions) -> Resu
     }
     command.args(["--", &target.host]).stdin(Stdio::from(copy)).kill_on_drop(true);
     let output = timeout(QUERY_TIMEOUT, command.output()).await.map_err(|_| ConfigError::TimedOut)?;
-    let output = output.map_err(ConfigError::NoClient)?;
+    let output = output.map_err(|error| match error.kind() {
+        // A directory on the PATH that the node can't search gives the second.
+        io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied => ConfigError::NoClient,
+        _ => ConfigError::ClientFailed(error),
+    })?;
     Ok(Answer {
         is_success: output.status.success(),
         settings: String::from_utf8_lossy(&output.stdout).into_owned(),
