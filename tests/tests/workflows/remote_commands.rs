@@ -165,3 +165,21 @@ async fn changed_route_confirms_no_stop() -> Result<()> {
     assert_eq!(bed.becomes(&id, "abandoned").await["result"]["may_still_run_on"], json!(["moved"]));
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn canceled_command_keeps_each_hosts_output() -> Result<()> {
+    let Some((bed, servers, mut input)) = fleet().await? else { return Ok(()) };
+    let lock = path(&servers[0].at("lock"));
+    input["cmd"] =
+        format!("seq 30000; echo on $SSH_CONNECTION; echo >>{lock}; while [ -e {lock} ]; do sleep 0.1; done").into();
+    let id = bed.api.run("core.remote_sudo", input).await?;
+    eventually("both jobs run", TEST_TIMEOUT, || async { std::fs::read(&lock).ok().filter(|lines| lines.len() == 2) })
+        .await;
+    bed.set(&id, "canceled").await?;
+    let result = &bed.becomes(&id, "canceled").await["result"];
+    assert!(result["message"] == "Action canceled by user." && result["user"].is_string(), "{result}");
+    for sshd in &servers {
+        assert!(text(&result[address(sshd)]["stdout"]).ends_with(&format!(" {}", sshd.port)), "{result}");
+    }
+    Ok(())
+}

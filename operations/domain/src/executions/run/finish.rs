@@ -40,9 +40,14 @@ pub async fn finish_masking(
     secrets: &SecretTexts,
 ) -> Result<StoredExecution> {
     let needs_post_run = needs_post_run(services, claimed).await?;
-    let (result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
+    let (mut result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
     let unconfirmed = hosts_in(&result, outcome.status == Status::Succeeded);
+    let is_stopped = outcome.status == Status::Canceled && !claimed.action_is_workflow;
+    let has_note =
+        is_stopped && Box::pin(remote_work::add_cancellation(services, claimed, &mut result, &unconfirmed)).await?;
     let (status, result) = store_outcome(services, claimed, outcome.status, result).await?;
+    // A result that is too large leaves only the note.
+    let has_note = has_note && status == Status::Canceled;
     let needs_post_run = needs_post_run || reports_failure(services, claimed, status).await?;
     let finished = update_known(services, claimed, |execution, now| {
         require_attempt(execution, claimed)?;
@@ -52,7 +57,7 @@ pub async fn finish_masking(
         // The result of a canceled action or action chain names the user who canceled it; other workflows keep theirs.
         let has_own_result =
             execution.action_is_workflow && execution.workflow_language() != Some(WorkflowLanguage::ActionChain);
-        if !canceled || execution.result.is_none() || (has_own_result && result.value.is_some()) {
+        if !canceled || has_note || execution.result.is_none() || (has_own_result && result.value.is_some()) {
             result.assign_to(execution);
         } else if let Some(ResultValue::Inline(kept)) = &execution.result {
             execution.result_size = kept.to_string().len() as u64;
