@@ -99,7 +99,7 @@ def running_fleet(directory: Path) -> Iterator[dict[str, str]]:
         yield {
             "SQUALL_SSH__CONFIG_FILE": str(config),
             "SQUALL_SSH__KNOWN_HOSTS": str(directory / "known_hosts"),
-            "ANSIBLE_SSH_ARGS": f"-F {config} -o ControlMaster=auto -o ControlPersist=5s",
+            "ANSIBLE_SSH_ARGS": "-o ControlMaster=auto -o ControlPersist=5s",
             "ANSIBLE_PIPELINING": "true",
             "ANSIBLE_PYTHON_INTERPRETER": "/usr/bin/python3",
         }

@@ -39,6 +39,10 @@ parameters:
     type: string
     description: Text of an SSH private key without a passphrase.
     secret: true
+  node_ssh_settings:
+    type: boolean
+    description: Use the node's ssh configuration, user, key and known hosts where Ansible has no settings of its own.
+    default: true
   vault_password:
     type: string
     description: Password for Ansible Vault.

@@ -11,6 +11,7 @@ use tokio::sync::watch;
 use super::events::Events;
 use super::jobs::MARK_VARIABLE;
 use super::parameters::Parameters;
+use super::ssh_defaults::SshDefaults;
 use super::workspace::Workspace;
 use crate::attempt_files::{self, FileOwner};
 use crate::live_output::LiveOutput;
@@ -27,6 +28,7 @@ cd "$1" && shift && exec ansible-playbook "$@""#;
 const DEFAULT_PLUGIN_PATH: &str = "~/.ansible/plugins/callback:/usr/share/ansible/plugins/callback";
 /// Parent of the directory for ssh's sockets, whose paths must be short.
 const SOCKETS_PARENT: &str = "/tmp";
+const KEY_FILE: &str = "key";
 
 /// The settings that a playbook shares with the one that stops it.
 pub struct Ansible {
@@ -59,13 +61,19 @@ impl Ansible {
         let mut arguments = Vec::from_iter(parameters.inventory.iter().map(|source| format!("--inventory={source}")));
         for (option, name, text) in [
             ("--extra-vars=@", "variables.json", Some(&parameters.variables()?)),
-            ("--private-key=", "key", parameters.private_key.as_ref()),
+            ("--private-key=", KEY_FILE, parameters.private_key.as_ref()),
             ("--vault-password-file=", "vault", parameters.vault_password.as_ref()),
         ] {
             if let Some(text) = text {
                 let file = workspace.write(name, &format!("{}\n", text.trim_end())).await?;
                 arguments.push(format!("{option}{}", file.display()));
             }
+        }
+        if parameters.node_ssh_settings {
+            let key = parameters.private_key.as_ref().map(|_| workspace.path().join(KEY_FILE));
+            let is_node_user = user.as_ref().is_none_or(|user| user.uid == nix::unistd::geteuid().as_raw());
+            let defaults = Box::pin(SshDefaults::new(run, &workspace, key.as_deref(), is_node_user)).await?;
+            workspace.write("ssh_defaults.json", &serde_json::to_string(&defaults)?).await?;
         }
         let environment = environment(run, user.as_ref(), workspace.path(), sockets.path()).await?;
         let directory = working_directory(run, parameters).await?;
@@ -135,7 +143,7 @@ async fn environment(
 ) -> Result<Environment, AttemptError> {
     let (options, mut environment) = (&run.host.options, run.host.environment.clone());
     let team = run.execution.context.server.acting_team.as_deref();
-    if team.is_some_and(|team| !options.ssh.teams.iter().any(|allowed| allowed == team)) {
+    if !options.ssh.lends_credentials_to(team) {
         environment.remove("SSH_AUTH_SOCK");
     }
     environment.extend(user.into_iter().flat_map(SystemUser::variables));

@@ -5,6 +5,7 @@ mod events;
 mod jobs;
 mod parameters;
 mod report;
+mod ssh_defaults;
 mod workspace;
 
 use std::collections::BTreeSet;

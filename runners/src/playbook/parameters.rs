@@ -20,6 +20,7 @@ pub struct Parameters {
     pub check: bool,
     pub diff: bool,
     pub private_key: Option<String>,
+    pub node_ssh_settings: bool,
     pub vault_password: Option<String>,
     pub cwd: Option<String>,
     /// In seconds.

@@ -10,11 +10,13 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import socket
 import subprocess
 import uuid
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 from ansible import constants
@@ -58,6 +60,10 @@ class CallbackModule(CallbackBase):
         self.play: Any = None
         self.run_id = uuid.uuid4()
         end_workers_with_this_process()
+        try:
+            apply_ssh_defaults(Path(__file__).with_name("ssh_defaults.json"))
+        except (OSError, subprocess.SubprocessError) as error:
+            self.send("refused", reason=f"The node's SSH settings (node_ssh_settings) can't be used: {error}.")
 
     def send(self, event: str, **fields: object) -> None:
         """Sends an event. A task starts only once the node has recorded it, so without the node Ansible must end."""
@@ -176,6 +182,31 @@ class CallbackModule(CallbackBase):
         )
 
 
+def apply_ssh_defaults(source: Path) -> None:
+    """Puts the node's settings (see `ssh_defaults.rs`) before Ansible's `ssh_args`, so that any other `-F` replaces them."""
+    if not source.exists() or not shutil.which("ssh"):
+        return
+    defaults, config = json.loads(source.read_bytes()), source.with_name("ssh_config")
+    config.write_text("\n".join(defaults["first"]))
+    probe = ["ssh", "-G", "-v", "-F", str(config), "squall.invalid"]
+    log = subprocess.run(probe, stdin=subprocess.DEVNULL, capture_output=True, timeout=ROUTE_TIMEOUT_SECONDS, check=False).stderr
+    read = {path.decode("unicode_escape").encode("latin-1") for path in re.findall(rb"configuration data ([^\r\n]+)", log)}
+    for file in defaults["required_files"]:
+        if os.fsencode(file) not in read:
+            raise OSError(f"ssh doesn't read {file} as user {os.getuid()}; check its path, owner and permissions")
+    # If the files are read twice, the defaults must wait for the second pass.
+    block = "Match final all" if b"re-parsing configuration" in log else "Match all"
+    config.write_text("\n".join([*defaults["first"], block, *defaults["last"]]))
+    os.environ["ANSIBLE_SSH_ARGS"] = f"-F {shlex.quote(str(config))} {ssh_option({}, 'ssh_args')}"
+
+
+def ssh_option(variables: Mapping[str, str], key: str) -> str:
+    if not constants.config.get_configuration_definitions("connection", "ssh"):
+        # Loading the plug-in defines its options.
+        connection_loader.get("ssh", class_only=True)
+    return str(constants.config.get_config_value(key, plugin_type="connection", plugin_name="ssh", variables=variables) or "")
+
+
 def unknown_in_limit(inventory: Any) -> str | None:
     """Ansible only warns of such a name. Its own setting for an error would also apply to the hosts of each play."""
     if "ANSIBLE_HOST_PATTERN_MISMATCH" in os.environ:
@@ -195,13 +226,7 @@ def address_of(name: str, login: Mapping[str, str]) -> str:
 
 def route_of(name: str, login: Mapping[str, str]) -> str | None:
     """Returns a digest of the route of a login with OpenSSH, whose configuration can change while a task runs."""
-    # Loading the plug-in defines its options.
-    connection_loader.get("ssh", class_only=True)
-
-    def option(key: str) -> str:
-        variables = {"inventory_hostname": name, **login}
-        return str(constants.config.get_config_value(key, plugin_type="connection", plugin_name="ssh", variables=variables) or "")
-
+    option = functools.partial(ssh_option, {"inventory_hostname": name, **login})
     program, connection = option("ssh_executable"), login.get("ansible_connection", "ssh").rpartition(".")[2]
     if connection not in ("ssh", "smart") or os.path.basename(program) != "ssh":
         return None

@@ -284,3 +284,36 @@ async fn playbook_needs_uses_and_runs_as_the_teams_os_user_without_the_nodes_age
     assert_eq!(ended["result"]["errors"][0]["result"]["error"], "nobody [] {}", "{ended}");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn playbook_gets_the_nodes_key_only_for_listed_teams() -> Result<()> {
+    let (Some(path), Some(sshd)) = (e2e::ansible::Ansible::Debian12.path()?, test_support::sshd::Sshd::start()) else {
+        return Ok(());
+    };
+    std::fs::write(sshd.at("ssh_config"), sshd.host_block("*"))?;
+    for (teams, status, logins) in [("[]", "failed", 0), ("[\"db\"]", "succeeded", 1)] {
+        let files = [("CONFIG_FILE", "ssh_config"), ("KEY_FILE", "key"), ("KNOWN_HOSTS", "known_hosts")];
+        let files = files.map(|(key, file)| (format!("SQUALL_SSH__{key}"), sshd.at(file).display().to_string()));
+        let bed = Bed::with_variables(
+            files.into_iter().chain([("SQUALL_SSH__TEAMS".to_owned(), teams.to_owned())]).collect(),
+        )
+        .await?;
+        let (admin, pack) = (&bed.admin, bed.data.path().join("packs/db"));
+        let input = json!({
+            "playbook": "site.yml", "inventory": format!("127.0.0.1:{},", sshd.port),
+            "env": {"PATH": path, "ANSIBLE_SSH_ARGS": "-C", "ANSIBLE_REMOTE_USER": sshd.user},
+        });
+        let workflow = json!({"version": 1.0, "tasks": {"play": {"action": "core.playbook", "input": input}}});
+        write(&pack, "site.yml", "[{hosts: all, gather_facts: false, tasks: [raw: id]}]")?;
+        write(&pack, "actions/workflows/play.yaml", &workflow.to_string())?;
+        write(&pack, "actions/play.yaml", "{name: play, runner_type: orquesta, entry_point: workflows/play.yaml}")?;
+        admin.post("/v1/packs/register", &json!({"packs": ["db"]})).await?;
+        let mut team = admin.get("/v1/teams/db").await?;
+        team["uses"] = json!(["core.playbook"]);
+        put(admin, "/v1/teams/db", &team).await?;
+        let ended = run(admin, "db.play", json!({})).await?;
+        assert!(ended["status"] == status && sshd.logins() == logins, "{ended}");
+        assert_eq!(ended["result"].to_string().contains("Permission denied (publickey"), logins == 0, "{ended}");
+    }
+    Ok(())
+}

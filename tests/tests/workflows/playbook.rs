@@ -6,7 +6,7 @@ use e2e::eventually;
 use serde_json::{Value, json};
 use test_support::sshd::{PASSWORD, Sshd, USER, drop_connection};
 
-use super::bed::{Bed, TEST_TIMEOUT, text};
+use super::bed::{Bed, TEST_TIMEOUT, path, text};
 use super::remote_commands::{alert_on_failures, latest};
 
 /// A node, and an inventory whose hosts `web` and `db` are one sshd.
@@ -193,7 +193,13 @@ async fn ends_running_tasks(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn canceled_playbook_ends_its_tasks_or_names_their_hosts() -> Result<()> {
-    ends_running_tasks(Ansible::Debian12, "canceled", async |bed, id| bed.set(id, "canceled").await).await
+    ends_running_tasks(Ansible::Debian12, "canceled", async |bed, id| {
+        bed.set(id, "canceled").await?;
+        let result = &bed.becomes(id, "canceled").await["result"];
+        assert!(result["hosts"]["web"]["task"] == "Patch" && result["user"].is_string(), "{result}");
+        Ok(())
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -239,5 +245,46 @@ async fn changed_route_confirms_no_stop() -> Result<()> {
         latest(&site.bed, "rule=alert").await["trigger_instance"]["payload"]["may_still_run_on"],
         json!(["web"])
     );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_ssh_settings_are_defaults() -> Result<()> {
+    for ansible in Ansible::tested() {
+        let (Some(programs), Some(sshd)) = (ansible.path()?, Sshd::with("127.0.0.1", "", Some(""))) else {
+            return Ok(());
+        };
+        let [config, key, known] = ["ssh_config", "key", "known_hosts"].map(|name| path(&sshd.at(name)));
+        let hosts = "Host web\n ProxyJump gate\nHost unknown\n HostKeyAlias unknown";
+        std::fs::write(&config, format!("HostName 127.0.0.1\nPort {}\n{hosts}", sshd.port))?;
+        std::fs::write(&known, format!("[127.0.0.1]:{} {}", sshd.port, std::fs::read_to_string(sshd.at("host.pub"))?))?;
+        let bed = Bed::with_settings(&[
+            ("PATH", &programs),
+            ("SQUALL_SYSTEM__USER", USER),
+            ("SQUALL_SSH__CONFIG_FILE", &config),
+            ("SQUALL_SSH__KEY_FILE", &key),
+            ("SQUALL_SSH__KNOWN_HOSTS", &known),
+            ("SQUALL_SSH__HOST_KEYS", "strict"),
+        ])
+        .await?;
+        bed.file("ansible.cfg", "[ssh_connection]\nssh_args = -o BindAddress=127.0.0.99")?;
+        let mut input = json!({
+            "playbook": bed.file("site.yml", "[{hosts: all, gather_facts: false, tasks: [raw: id]}]")?,
+            "inventory": bed.file("hosts", "web\nunknown\nown ansible_user=ann")?,
+        });
+        let result = &bed.ends("core.playbook", input.clone()).await?["result"];
+        let error = |host: &str| text(&result["hosts"][host]["stderr"]);
+        assert!(result["hosts"]["web"]["succeeded"] == true && sshd.logins() == 2, "{result}");
+        assert!(error("unknown").contains("Host key verification failed"), "{result}");
+        assert!(sshd.log().contains("user ann from 127.0.0.99"), "{result}\n{}", sshd.log());
+
+        // `ssh` includes no file that others can write to.
+        std::fs::set_permissions(&config, std::os::unix::fs::PermissionsExt::from_mode(0o666))?;
+        input["extra_vars"] = json!({"ansible_connection": "local"});
+        let result = &bed.ends("core.playbook", input.clone()).await?["result"];
+        assert!(text(&result["error"]).contains(&format!("ssh doesn't read {config}")), "{result}");
+        input["node_ssh_settings"] = json!(false);
+        assert_eq!(bed.ends("core.playbook", input).await?["status"], "succeeded");
+    }
     Ok(())
 }
