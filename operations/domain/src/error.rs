@@ -1,7 +1,7 @@
 //! The domain's error type, which the gateway maps to HTTP statuses.
 
 use model::schema::SchemaError;
-use model::{Id, InvalidId, PoolName};
+use model::{Id, InvalidId, Policy, PoolName, Resource as _};
 use store::StoreError;
 
 pub type Result<T, E = DomainError> = std::result::Result<T, E>;
@@ -126,6 +126,15 @@ impl DomainError {
 impl From<StoreError> for DomainError {
     fn from(error: StoreError) -> Self {
         match error {
+            StoreError::Duplicate { collection, fields, existing }
+                if collection == Policy::COLLECTION.name && fields.contains("policy_type") =>
+            {
+                let id = existing.map(|id| format!(" ({id})")).unwrap_or_default();
+                let text = format!(
+                    "The action already has a policy of this type{id}, and can have only one. Change or delete that policy."
+                );
+                Self::Conflict { text, existing }
+            }
             StoreError::Duplicate { collection, fields, existing } => Self::Conflict {
                 text: format!("Tried to save duplicate unique keys ({collection}: {fields})"),
                 existing,
