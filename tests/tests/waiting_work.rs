@@ -178,6 +178,22 @@ async fn start_is_refused_for_what_admission_would_refuse_now() -> Result<()> {
     assert!(site.st2("team delete db")?.contains(&orphan));
     site.st2("policy delete default.freeze")?;
     site.assert_refused(&orphan, "Team \"db\" was removed").await;
+
+    // The pack joins a team again while work waits.
+    let command = json!({"cmd": {"default": "true"}});
+    let shell = json!({"pack": "db", "name": "shell", "runner_type": "local-shell-cmd", "parameters": command});
+    admin.post("/v1/actions", &shell).await?;
+    site.put("/v1/teams/web", json!({"name": "web", "packs": ["web"], "uses": ["db.*"], "operators": ["bob"]})).await?;
+    admin.post("/v1/policies", &freeze("freeze", "db.*")).await?;
+    let bob = site.login("bob").await?;
+    let (plain, changed) = (bob.run("db.plain", json!({})).await?, bob.run("db.shell", json!({"cmd": "false"})).await?);
+    let moved = json!({"name": "web", "packs": ["web", "db"], "operators": ["bob"]});
+    site.put("/v1/teams/web", moved).await?;
+    site.st2("policy delete default.freeze")?;
+    site.assert_refused(&changed, "cmd").await;
+    let joined = admin.finished(&plain, TEST_TIMEOUT).await;
+    assert_eq!(joined["status"], "succeeded", "{joined}");
+    assert_eq!(joined["context"]["acting_team"], "web");
     Ok(())
 }
 
@@ -266,5 +282,79 @@ async fn task_says_that_it_waits_for_its_choices() -> Result<()> {
         site.admin.get(&format!("/v1/executions/{}/wait", tasks[0]["id"].as_str()?)).await.ok()
     };
     assert_eq!(eventually("the task is requested", TEST_TIMEOUT, reason).await["reason"], "choices");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn disabling_a_renamed_action_stops_the_work_of_its_former_names() -> Result<()> {
+    let site = Installation::start().await?;
+    let admin = &site.admin;
+    site.write_guarded("old")?;
+    site.st2("pack install .")?;
+    site.put("/v1/configs/db", json!({"site": "east"})).await?;
+    let flow = admin.run("db.flow", json!({})).await?;
+    site.delayed("core.wait").await;
+    admin.run("core.signal", json!({"name": "go"})).await?;
+    let task = site.delayed("db.old").await;
+    site.write_guarded("new")?;
+    site.st2("pack install .")?;
+    site.write_guarded("newer")?;
+    std::fs::rename(site.source.path().join("actions/s.yaml"), site.source.path().join("actions/newer.yaml"))?;
+    site.st2("pack install .")?;
+    site.st2("action disable db.newer")?;
+    site.st2(&format!("execution override-window {task} --reason now"))?;
+    site.assert_refused(&task, "was disabled").await;
+    let ended = admin.finished(&flow, TEST_TIMEOUT).await;
+    assert!(ended["result"].to_string().contains("is disabled"), "{ended}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn second_policy_of_a_type_is_refused_with_the_reason() -> Result<()> {
+    let site = Installation::start().await?;
+    let limit = |name: &str| json!({"name": name, "resource_ref": "db.a", "policy_type": "action.concurrency", "parameters": {"threshold": 1}});
+    site.write("actions/a.yaml", "{name: a, runner_type: noop}")?;
+    site.st2("pack install .")?;
+    let first = site.admin.post("/v1/policies", &limit("first")).await?;
+    let reason = format!("already has a policy of this type ({})", first["id"].as_str().context("no id")?);
+    let reply = site.admin.call(Method::POST, "/v1/policies", Some(&limit("second"))).await?;
+    assert!(reply.status == 409 && reply.text.contains(&reason), "{reply:?}");
+    site.write("policies/p.yaml", limit("second"))?;
+    let error = site.st2("pack install .").err().context("it was installed")?.to_string();
+    assert!(error.contains(&reason), "{error}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cleanup_that_loses_an_offer_is_named_and_raises_an_alert() -> Result<()> {
+    let site = Installation::start().await?;
+    let admin = &site.admin;
+    site.write("actions/unlock.yaml", "{name: unlock, runner_type: noop}")?;
+    site.st2("pack install .")?;
+    let mut offering = team(&[]);
+    offering["offers"] = json!({"db.unlock": ["web"]});
+    site.put("/v1/teams/web", json!({"name": "web", "packs": ["web"]})).await?;
+    site.put("/v1/teams/db", offering).await?;
+    let wait = json!({"action": "core.wait", "input": {"signal": "go", "timeout": "1h"}});
+    let tasks = json!({"wait": wait, "unlock": {"action": "db.unlock"}});
+    site.write("web/pack.yaml", manifest("web", "1.0.0", ""))?;
+    site.write("web/actions/call.yaml", "{name: call, runner_type: orquesta, entry_point: workflows/call.yaml}")?;
+    site.write("web/actions/workflows/call.yaml", json!({"version": 1.0, "tasks": tasks, "finally": ["unlock"]}))?;
+    site.st2("pack install ./web")?;
+    let action = json!({"ref": "core.echo", "parameters": {"message": "{{ trigger.cause }}"}});
+    let rule =
+        json!({"name": "alert", "enabled": true, "trigger": {"type": "core.st2.execution.failed"}, "action": action});
+    admin.post("/v1/rules", &rule).await?;
+    let flow = admin.run("web.call", json!({})).await?;
+    site.delayed("core.wait").await;
+    site.write("squall.yaml", json!({"name": "site", "teams": [team(&[])]}))?;
+    for command in ["apply --dry-run", "team delete db"] {
+        let printed = site.st2(command)?;
+        assert!(printed.lines().any(|line| line.contains("offer of db.unlock") && line.contains(&flow)), "{printed}");
+    }
+    site.st2(&format!("execution cancel {flow}"))?;
+    let sent = || async { admin.get("/v1/executions?action=core.echo").await.ok()?.get(0).cloned() };
+    let alert = eventually("the alert is sent", TEST_TIMEOUT, sent).await;
+    assert!(alert["parameters"]["message"].to_string().contains("db.unlock"), "{alert}");
     Ok(())
 }

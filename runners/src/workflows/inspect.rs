@@ -191,7 +191,7 @@ async fn content(
         }
         let former = match execution {
             Some(execution) => {
-                content::registration::former_actions::resolve(services, execution, reference).await?.former
+                content::registration::former_actions::resolve(services, execution, reference, None).await?.former
             }
             None => None,
         };

@@ -2,6 +2,7 @@
 
 use content::registration::former_actions;
 use domain::access::acting;
+use domain::executions::admit::approved_revision;
 use domain::executions::record::ancestors::is_in_cleanup;
 use domain::executions::{AdmittedExecution, Task, admit};
 use domain::{DomainError, Result, Services};
@@ -25,7 +26,12 @@ pub(super) async fn admit_task(
     let parent = &*acting::current(services, parent).await?;
     let nested = order.again.as_ref().and_then(|link| link.get("input")).and_then(Value::as_object);
     let (notify, notifies) = notification(parent, order);
-    let action = former_actions::resolve(services, parent, &order.action).await?;
+    let mut approved = None;
+    if !parent.consents().is_empty() && (order.cleanup.is_some() || is_in_cleanup(services, parent).await?) {
+        let pack = order.action.split('.').next().unwrap_or_default();
+        approved = Box::pin(approved_revision(services, parent, pack)).await?;
+    }
+    let action = former_actions::resolve(services, parent, &order.action, approved).await?;
     if action.is_removed && order.cleanup.is_none() && !is_in_cleanup(services, parent).await? {
         return Ok(Err(LaunchOutcome::Refused(format!("The pack of action \"{}\" was removed.", order.action))));
     }

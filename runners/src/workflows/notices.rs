@@ -17,6 +17,7 @@ use super::{domain_error, obstacle, workflow_of};
 
 /// Maximum number of nested workflows whose results a timer waits for.
 const MAX_NESTED: usize = 1_000;
+const PAGE_SIZE: u64 = 50;
 
 /// Returns the messages that tell a workflow of the status of its child execution, in order.
 pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec<Message>> {
@@ -91,4 +92,28 @@ pub(super) async fn nested_workflows(services: &Services, workflow: Id) -> Resul
         }
     }
     Ok(found)
+}
+
+/// Returns `true` if a cleanup task of a workflow, or a task below one, can't start without an approval.
+pub(super) async fn cleanup_awaits_approval(services: &Services, workflow: Id) -> Result<bool> {
+    let (mut unvisited, before) = (vec![workflow], Budget::mark());
+    for _ in 0..MAX_NESTED {
+        let Some(parent) = unvisited.pop() else { break };
+        let below = Condition::Eq("workflow_execution", parent.into());
+        let (query, mut after) = (unfinished::with_status(unfinished::statuses()).and(below).limit(PAGE_SIZE), None);
+        while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+            for task in page {
+                // A cleanup never runs beside a main task.
+                if parent == workflow && !task.is_cleanup_task() {
+                    return Ok(false);
+                }
+                if !task.awaited_approvals.is_empty() {
+                    return Ok(true);
+                }
+                unvisited.extend((task.action_is_workflow && task.attempt > 0).then(|| workflow_of(&task)));
+            }
+            before.refund();
+        }
+    }
+    Ok(false)
 }

@@ -103,6 +103,23 @@ async fn open_window(bed: &Bed) -> Result<()> {
     bed.api.call(Method::DELETE, "/v1/policies/default.window", None).await.map(drop)
 }
 
+async fn edit_patch(bed: &Bed) -> Result<()> {
+    let mut action = bed.api.get("/v1/actions/shop.patch").await?;
+    action["parameters"]["to"]["default"] = json!("elsewhere");
+    put(bed, "/v1/actions/shop.patch", action).await
+}
+
+async fn alert_on_failures(bed: &Bed) -> Result<()> {
+    let action = json!({"ref": "core.echo", "parameters": {"message": "{{ trigger.cause }}"}});
+    let rule =
+        json!({"name": "alert", "enabled": true, "trigger": {"type": "core.st2.execution.failed"}, "action": action});
+    bed.api.post("/v1/rules", &rule).await.map(drop)
+}
+
+async fn alerted_cause(bed: &Bed) -> String {
+    text(&listed(bed, "/v1/executions?action=core.echo", 1, |_| true).await[0]["parameters"]["message"])
+}
+
 /// Starts an action, and waits until it asks.
 async fn asking(bed: &Bed, action: &str) -> Result<String> {
     let id = bed.api.run(action, json!({})).await?;
@@ -231,9 +248,7 @@ async fn nested_approval_covers_the_code_of_other_packs() -> Result<()> {
     assert_eq!(printed(&bed, &id, "succeeded").await?, ["new staging"]);
 
     let id = asking(&bed, "default.outer").await?;
-    let mut action = bed.api.get("/v1/actions/shop.patch").await?;
-    action["parameters"]["to"]["default"] = json!("elsewhere");
-    put(&bed, "/v1/actions/shop.patch", action).await?;
+    edit_patch(&bed).await?;
     decide(&bed, "approve").await?;
     decide_on(&bed, r#"Action "shop.patch" has changed"#, "reject").await?;
     assert_eq!(printed(&bed, &id, "failed").await?, [""; 0]);
@@ -338,20 +353,98 @@ on_failure: [undo]
 finally: [unlock]
 ";
     bed.workflow("outer", "orquesta", json!({}), definition).await?;
-    let action = json!({"ref": "core.echo", "parameters": {"message": "{{ trigger.cause }}"}});
-    let rule =
-        json!({"name": "alert", "enabled": true, "trigger": {"type": "core.st2.execution.failed"}, "action": action});
-    bed.api.post("/v1/rules", &rule).await?;
+    alert_on_failures(&bed).await?;
     let id = asking(&bed, "default.outer").await?;
-    install(&bed, "new", 1)?;
+    edit_patch(&bed).await?;
     decide(&bed, "approve").await?;
     for title in ["Go", "(on_failure) Go", "(finally) Go"] {
         assert_eq!(decide(&bed, "reject").await?["approval"]["title"], format!("Changed since approval: {title}"));
     }
-    let cause = text(&listed(&bed, "/v1/executions?action=core.echo", 1, |_| true).await[0]["parameters"]["message"]);
+    let cause = alerted_cause(&bed).await;
     assert!(cause.contains("(on_failure: ") && cause.contains("(finally: "), "{cause}");
     let mistyped =
         bed.api.call(Method::POST, &format!("/v1/executions/{id}/re_run"), Some(&json!({"tasks": ["og"]}))).await?;
     assert!(mistyped.text.contains("Tasks that have run: go, ok, undo, unlock."), "{mistyped:?}");
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cleanup_keeps_the_first_settings_and_the_alert_names_the_other_tasks() -> Result<()> {
+    let definition = "
+version: 1.0
+tasks:
+  ok: {action: core.approve, input: {title: Go}, next: [do: a]}
+  a: {action: shop.patch, next: [do: b]}
+  b: {action: shop.patch, next: [do: check]}
+  check: {action: core.approve, input: {title: Healthy}}
+  undo: {action: shop.patch}
+finally: [undo]
+";
+    for status in ["failed", "canceled"] {
+        let bed = shop().await?;
+        bed.workflow("outer", "orquesta", json!({}), definition).await?;
+        alert_on_failures(&bed).await?;
+        add_policy(&bed, "shop.patch", "window", closed("delay")).await?;
+        let id = asking(&bed, "default.outer").await?;
+        decide(&bed, "approve").await?;
+        listed(&bed, "/v1/executions?action=shop.patch", 1, |_| true).await;
+        configure(&bed, "production", "first-secret").await?;
+        open_window(&bed).await?;
+        decide_on(&bed, CHANGE, "approve").await?;
+        pending::<1>(&bed).await;
+        if status == "failed" {
+            decide(&bed, "reject").await?;
+        } else {
+            bed.set(&id, status).await?;
+        }
+        assert_eq!(printed(&bed, &id, status).await?, ["old staging", "old production", "old staging"]);
+        let cause = alerted_cause(&bed).await;
+        assert!(cause.contains("changed midway") && cause.contains("with the new ones: b."), "{cause}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cleanup_runs_the_approved_revision_of_a_pack_that_is_updated_or_removed() -> Result<()> {
+    let bed = shop().await?;
+    let definition = "
+version: 1.0
+tasks: {ok: {action: core.approve, input: {title: Go}, next: [do: go]}, go: {action: shop.patch}, undo: {action: shop.patch}}
+finally: [undo]
+";
+    bed.workflow("outer", "orquesta", json!({}), definition).await?;
+    for (word, decision, status, line) in
+        [("new", "reject", "failed", "old staging"), ("newer", "approve", "succeeded", "newer staging")]
+    {
+        let id = asking(&bed, "default.outer").await?;
+        install(&bed, word, 1)?;
+        decide(&bed, "approve").await?;
+        decide_on(&bed, "The revision of pack", decision).await?;
+        assert_eq!(printed(&bed, &id, status).await?, [line]);
+    }
+    let id = asking(&bed, "default.outer").await?;
+    let removed = bed.api.st2(bed.dir.path()).args(["pack", "remove", "shop"]).output()?;
+    assert!(format!("{removed:?}").contains(&id), "{removed:?}");
+    decide(&bed, "approve").await?;
+    assert_eq!(printed(&bed, &id, "failed").await?, ["newer staging"]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn wait_for_an_approval_does_not_use_up_the_cleanup_timeout() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    bed.workflow("nested", "orquesta", json!({}), "version: 1.0\ntasks: {t: {action: core.echo message=\"undone\"}}")
+        .await?;
+    for (name, undo) in [("guarded", "default.nested"), ("stuck", "core.wait, input: {signal: never, timeout: 1h}")] {
+        let tasks = format!("{{go: {{action: core.noop}}, undo: {{action: {undo}}}}}");
+        let definition = format!("version: 1.0\ntasks: {tasks}\nfinally: [undo]\ncleanup_timeout: 5s");
+        bed.workflow(name, "orquesta", json!({}), &definition).await?;
+    }
+    add_policy(&bed, "core.echo", "approval", json!({"allow_requester": true})).await?;
+    let id = asking(&bed, "default.guarded").await?;
+    // The same timeout ends a cleanup that has begun later.
+    let stuck = bed.ends("default.stuck", json!({})).await?;
+    assert!(stuck["result"].to_string().contains("within cleanup_timeout"), "{stuck}");
+    decide(&bed, "approve").await?;
+    printed(&bed, &id, "succeeded").await.map(drop)
 }

@@ -99,6 +99,8 @@ pub struct DroppedAction {
     pub dropped_at: Timestamp,
     /// The time at which its pack was removed. Only cleanup tasks can still run it.
     pub removed_at: Option<Timestamp>,
+    /// Ref of the action that the same change has added in its place.
+    pub renamed_to: Option<String>,
     /// Its policies that the same change has removed, or moved to another action.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policies: Vec<super::Policy>,

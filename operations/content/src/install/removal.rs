@@ -2,19 +2,19 @@
 //!
 //! 1. A [`PackRemoval`] commits it. From then on any node can complete it, and only a new registration revokes it.
 //! 2. One transaction deletes the pack's resources and its desired revision, and the nodes remove its files.
-//! 3. Once its workflows have ended, another deletes what their cleanups needed, together with the journal entry.
+//! 3. Once the workflows that could call it have ended, another deletes what their cleanups needed, and the journal entry.
 
 use domain::Services;
 use domain::storage::conflict_retries::ConflictRetries;
 use domain::storage::transaction::Transaction;
-use model::{Execution, Pack, PackDeployment, PackNodeStatus, PackRemoval, Resource, Versioned};
+use model::{Pack, PackDeployment, PackNodeStatus, PackRemoval, Versioned};
 use store::{Batch, Query, StoreExt};
 
 use super::change::INSTALLATION_LOCK;
 use super::history;
 use super::python::virtualenv;
 use crate::error::Result;
-use crate::registration::former_actions::running_workflows_of;
+use crate::registration::former_actions::may_serve_cleanup;
 use crate::registration::unregister;
 use crate::revisions::activation;
 
@@ -60,7 +60,7 @@ async fn complete(services: &Services, pack: &str) -> Result<()> {
         } else if services.store.find_first::<Pack>(&Query::eq("ref", pack)).await?.is_some() {
             // A node of an earlier release has installed it again.
             services.store.remove::<PackRemoval>(entry.id).await?;
-        } else if services.store.count_up_to(Execution::COLLECTION, &running_workflows_of(pack), 1).await? > 0 {
+        } else if may_serve_cleanup(services, pack).await? {
             break;
         } else {
             history::clear(services, pack).await?;

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use domain::executions::admit::is_dropped_enabled;
 use domain::executions::record::unfinished;
 use domain::{DomainError, Result, Services};
 use model::{Action, DroppedAction, Execution, Id, PinnedRevisions, Policy, Resource, Rule, Timestamp};
@@ -42,12 +43,20 @@ pub struct TaskAction {
 }
 
 /// Resolves the ref of an action for a task of `workflow`. An action that a user has deleted or disabled is so for
-/// running workflows too.
-pub async fn resolve(services: &Services, workflow: &Execution, reference: &str) -> Result<TaskAction> {
+/// running workflows too. `approved` is the revision of the action's pack to use, unless the workflow has one.
+pub async fn resolve(
+    services: &Services,
+    workflow: &Execution,
+    reference: &str,
+    approved: Option<Id>,
+) -> Result<TaskAction> {
     let unpinned = || Box::new(PinnedRevisions { since: workflow.start_timestamp, packs: BTreeMap::new() });
     let mut task =
         TaskAction { former: None, pinned: workflow.pinned.clone().unwrap_or_else(unpinned), is_removed: false };
     let pack = reference.split('.').next().unwrap_or_default();
+    if let Some(revision) = approved {
+        task.pinned.packs.entry(pack.to_owned()).or_insert(revision);
+    }
     // A registration may commit between any two reads.
     let before = services.catalog.revision(pack).await?;
     let (latest, dropped) = match services.catalog.action(reference).await? {
@@ -58,7 +67,8 @@ pub async fn resolve(services: &Services, workflow: &Execution, reference: &str)
                 return Ok(task);
             };
             task.is_removed = dropped.removed_at.is_some();
-            (Arc::new(dropped.action), Some((cutoff, dropped.revision)))
+            let enabled = Box::pin(is_dropped_enabled(services, &dropped)).await?;
+            (Arc::new(Action { enabled, ..dropped.action }), Some((cutoff, dropped.revision)))
         }
     };
     if let Some(&revision) = task.pinned.packs.get(pack)
@@ -113,10 +123,17 @@ pub(super) async fn stored_policies(services: &Services) -> Result<Vec<Policy>> 
 
 /// Keeps an action that is about to be removed for the workflows that are running, with those of the `former` policies
 /// that no longer cover it.
-pub(crate) async fn keep(services: &Services, action: &Action, revision: Option<Id>, former: &[Policy]) -> Result<()> {
+pub(crate) async fn keep(
+    services: &Services,
+    action: &Action,
+    revision: Option<Id>,
+    renamed_to: Option<String>,
+    former: &[Policy],
+) -> Result<()> {
     let (id, dropped_at) = (Id::fresh(services.now()), services.now());
     let policies = lost_policies(services, action, former).await?;
-    let dropped = DroppedAction { id, action: action.clone(), revision, dropped_at, removed_at: None, policies };
+    let dropped =
+        DroppedAction { id, action: action.clone(), revision, dropped_at, removed_at: None, renamed_to, policies };
     upsert(services, &Query::eq("ref", action.reference.as_str()), dropped).await
 }
 
@@ -162,6 +179,7 @@ pub async fn keep_for_masking(services: &Services, action: &Action) -> Result<()
             revision: None,
             dropped_at,
             removed_at: None,
+            renamed_to: None,
             policies: Vec::new(),
         },
     )
@@ -176,6 +194,17 @@ async fn is_referenced(services: &Services, action: &Action) -> Result<bool> {
 
 pub(crate) fn running_workflows_of(pack: &str) -> Query {
     unfinished::workflows().and(Condition::Prefix("action", format!("{pack}.")))
+}
+
+/// Returns `true` while the cleanup of a workflow may call an action of a removed pack.
+pub(crate) async fn may_serve_cleanup(services: &Services, pack: &str) -> Result<bool> {
+    if services.store.count_up_to(Execution::COLLECTION, &running_workflows_of(pack), 1).await? > 0 {
+        return Ok(true);
+    }
+    let dropped = services.store.find_all::<DroppedAction>(&Query::eq("pack", pack)).await?;
+    let Some(removed_at) = dropped.iter().filter_map(|dropped| dropped.removed_at).max() else { return Ok(false) };
+    let older = unfinished::able_to_clean_up().and(Condition::Le("start_timestamp", removed_at.into()));
+    Ok(services.store.count_up_to(Execution::COLLECTION, &older, 1).await? > 0)
 }
 
 /// Deletes the dropped actions of a pack that no running workflow, rule or alias needs. Returns the revisions of those

@@ -7,7 +7,7 @@ use domain::executions::wait::affected::Removal;
 use domain::rules::RuleInput;
 use domain::rules::flow_control::impact::{self, RuleChange};
 use domain::{DomainError, Feature, Result, Services, rules};
-use model::{Config, ConfigSchema, Id, Key, PackResourceKind, Policy, ResourceOrigin, Rule, RuleKey, Trigger};
+use model::{Action, Config, ConfigSchema, Id, Key, PackResourceKind, Policy, ResourceOrigin, Rule, RuleKey, Trigger};
 use store::{Query, StoreExt};
 
 use super::pack_registration::{PackRegistration, resource_name};
@@ -165,6 +165,35 @@ impl RegistrationPlan {
     fn is_switched_off(&self, old: &PackResource, new: &PackResource) -> bool {
         let was_enabled = self.origins.get(&old.id()).is_none_or(|origin| origin.enabled);
         switches::is_switched_off(old.is_enabled(), was_enabled, new.is_enabled())
+    }
+
+    /// Returns the ref of the added action that takes the place of a dropped one: the only one with its file, or else with
+    /// one of its policies, its entry point, or its description and parameters.
+    pub(super) fn new_name(&self, old: &Action) -> Option<String> {
+        let has_policy = |new: &Action| {
+            let mut former = self.former_policies.iter().filter(|policy| policy.resource_ref == old.reference);
+            former.any(|former| {
+                self.defined.values().any(|defined| {
+                    matches!(defined, PackResource::Policy(policy)
+                        if policy.reference == former.reference && policy.resource_ref == new.reference)
+                })
+            })
+        };
+        let signs: [&dyn Fn(&Action) -> bool; 4] = [
+            &|new: &Action| new.metadata_file == old.metadata_file,
+            &has_policy,
+            &|new: &Action| !old.entry_point.is_empty() && new.entry_point == old.entry_point,
+            &|new: &Action| {
+                new.runner_type == old.runner_type
+                    && new.description == old.description
+                    && new.parameters == old.parameters
+            },
+        ];
+        signs.into_iter().find_map(|has_sign| {
+            let mut found = self.added.iter().filter(|new| matches!(new, PackResource::Action(new) if has_sign(new)));
+            let first = found.next()?;
+            found.next().is_none().then(|| first.reference().to_owned())
+        })
     }
 
     /// Returns a warning if a rule that an operator has disabled seems to come back under another name.

@@ -38,7 +38,7 @@ pub async fn after(services: &Services, plan: &RegistrationPlan, revision: Optio
         let reference = resource.reference();
         match resource {
             PackResource::Action(action) => {
-                former_actions::keep(services, action, revision, &plan.former_policies).await?;
+                former_actions::keep(services, action, revision, plan.new_name(action), &plan.former_policies).await?;
                 remove::<Action>(services, action.id).await?;
             }
             PackResource::Trigger(trigger_type) => {

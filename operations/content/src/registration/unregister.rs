@@ -52,7 +52,7 @@ pub(crate) async fn delete_resources(services: &Services, pack: &str) -> Result<
     delete_all::<Policy>(services, &of_pack).await?;
     delete_all::<ActionAlias>(services, &of_pack).await?;
     for action in services.store.find_all::<Action>(&of_pack).await? {
-        former_actions::keep(services, &action, revision, &policies).await?;
+        former_actions::keep(services, &action, revision, None, &policies).await?;
         remove::<Action>(services, action.id).await?;
     }
     former_actions::keep_for_cleanup(services, pack, &policies).await?;

@@ -454,7 +454,8 @@ impl WorkflowInstance for Chain {
                     self.distrust_result(current.node.clone());
                 }
             }
-            MessageBody::CanceledByPolicy { .. } | MessageBody::UnconfirmedHosts { .. } => {}
+            MessageBody::CanceledByPolicy { .. } | MessageBody::UnconfirmedHosts { .. } | MessageBody::CleanupWaits => {
+            }
             MessageBody::Held => {
                 if self.status == Status::Pausing && self.awaited().contains(&source) {
                     self.status = Status::Paused;

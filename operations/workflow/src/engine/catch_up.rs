@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 use workflow_state::limits::MAX_PAGE;
 
 use super::launcher::Launcher;
-use super::{Engine, ORQUESTA, Result, is_timer};
+use super::{Engine, ORQUESTA, Result, is_timer, message};
 
 /// Time for which a timer waits for the steps that other nodes take in nested workflows.
 const STEP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -24,6 +24,9 @@ impl Engine {
         let nested = self.host.nested_workflows(workflow).await?;
         if nested.iter().any(|nested| nested.holds_cleanup) {
             return Ok(false);
+        }
+        if self.host.cleanup_awaits_approval(workflow).await? {
+            self.state.deliver(workflow, &message::cleanup_waits(self.clock.now())).await?;
         }
         let deadline = Instant::now() + STEP_TIMEOUT;
         for nested in nested.iter().rev() {

@@ -45,6 +45,11 @@ pub trait WorkflowHost: Send + Sync + Debug {
         Ok(())
     }
 
+    /// Returns `true` if a part of the workflow's cleanup can't start until people approve it.
+    async fn cleanup_awaits_approval(&self, _workflow: Id) -> Result<bool, HostError> {
+        Ok(false)
+    }
+
     /// Returns unfinished workflows below this one, each after its parent.
     async fn nested_workflows(&self, _workflow: Id) -> Result<Vec<NestedWorkflow>, HostError> {
         Ok(Vec::new())

@@ -67,6 +67,8 @@ pub enum MessageBody {
     UntrustedResult,
     /// An execution won't start until the workflow is resumed. Engines of earlier releases drop this message.
     Held,
+    /// The cleanup waits for an approval. Engines of earlier releases drop this message.
+    CleanupWaits,
     /// Commands below a child workflow may still run on these hosts. Engines of earlier releases drop this message.
     UnconfirmedHosts {
         hosts: BTreeSet<String>,
@@ -166,6 +168,11 @@ pub fn unconfirmed_hosts(execution: Id, hosts: &BTreeSet<String>, at: Timestamp)
 /// Reports that an execution won't start until the workflow is resumed. `occasion` must differ for each pause.
 pub fn held(execution: Id, occasion: &str, at: Timestamp) -> Message {
     message(execution, 1, &format!("held:{occasion}"), &MessageBody::Held, at)
+}
+
+/// Reports that the cleanup waits for an approval. It must be delivered before a timer.
+pub(super) fn cleanup_waits(at: Timestamp) -> Message {
+    message(Id::fresh(at), 1, "cleanup-waits", &MessageBody::CleanupWaits, at)
 }
 
 /// Pauses, resumes or cancels a workflow. `request` must differ for each control request.

@@ -384,7 +384,8 @@ impl WorkflowInstance for Instance {
                 }
                 self.handle_control_request(operation);
             }
-            MessageBody::CanceledByPolicy { .. } | MessageBody::UnconfirmedHosts { .. } => {}
+            MessageBody::CanceledByPolicy { .. } | MessageBody::UnconfirmedHosts { .. } | MessageBody::CleanupWaits => {
+            }
             MessageBody::Held => {
                 let is_busy = self.running.get(&source).is_some_and(|execution| execution.waits.is_none());
                 if self.control == Control::Pause && is_busy {
@@ -414,6 +415,7 @@ impl WorkflowInstance for Instance {
             | MessageBody::UntrustedResult
             | MessageBody::UnconfirmedHosts { .. }
             | MessageBody::CanceledByPolicy { .. }
+            | MessageBody::CleanupWaits
             | MessageBody::Held => false,
         };
         if is_over && self.running.remove(&source).is_some() {

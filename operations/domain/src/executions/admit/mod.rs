@@ -56,6 +56,7 @@ pub(crate) mod secret_defaults;
 pub mod settings;
 mod task;
 pub mod untrusted;
+pub mod used_settings;
 
 use futures::future::BoxFuture;
 use model::Policy;
@@ -63,12 +64,13 @@ use store::Batch;
 
 pub use self::admitted::{AdmittedExecution, submit};
 pub use self::call::{Call, Requester};
-pub use self::changes::reveal_values;
+pub use self::changes::{approved_revision, reveal_values};
 pub use self::firing::RuleFiring;
 pub use self::history::{generations, workflow_behind};
 pub use self::inquiry_settings::fractional_ttl;
 pub(crate) use self::live_parameters::ParameterSource;
 pub use self::prepare::{check_caller, check_enabled, check_parameters};
+pub use self::recheck::is_dropped_enabled;
 pub use self::repeat::{Rerun, RerunOptions, Retry};
 pub(crate) use self::request::{ExecutionRequest, Origin};
 pub use self::task::Task;

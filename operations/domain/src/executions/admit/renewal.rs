@@ -24,8 +24,8 @@ use crate::rendering::fixed_settings::FixedSettings;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result, Services};
 
-const NEW_SETTINGS: &str = "Earlier tasks keep the old settings. The cleanup uses the new ones only if you approve. \
-    A rollback may then miss what the earlier tasks have changed. To roll that back, reject this change.";
+const NEW_SETTINGS: &str = "If earlier tasks have run with the old settings, the cleanup uses those too, so a rollback \
+    can miss what the remaining tasks change. To avoid that, reject this change and start the workflow again.";
 
 /// An approval that an execution lacks.
 enum Gap {

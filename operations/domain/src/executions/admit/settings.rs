@@ -1,7 +1,7 @@
 //! The settings with which approved work runs.
 //!
 //! An execution keeps those of its admission, so a question about it names the values that it will use. A cleanup is
-//! admitted with the approved settings, because it has to reach the machines that the work has changed.
+//! admitted with those that the work [began with](used_settings), because it has to reach the same machines.
 
 use std::collections::BTreeSet;
 
@@ -9,8 +9,8 @@ use model::execution::coverage::Consent;
 use model::{Execution, Id};
 
 use super::baseline::{self, pack_of};
-use super::{ExecutionRequest, approval_policy, consents};
-use crate::executions::record::ancestors::is_in_cleanup;
+use super::{ExecutionRequest, approval_policy, consents, used_settings};
+use crate::executions::record::ancestors::{ancestors, cleaning_workflow};
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::{Result, Services};
 
@@ -47,14 +47,25 @@ pub(crate) async fn for_tasks(
     is_cleanup: bool,
 ) -> Result<FixedSettings> {
     let settings = if let Some(workflow) = workflow.filter(|workflow| !workflow.consents().is_empty())
-        && (is_cleanup || is_in_cleanup(services, workflow).await?)
-        && let Some(id) = agreed(services, &consents::renewed(services, workflow).await?, pack).await?
+        && let Some(id) = Box::pin(for_cleanup(services, workflow, pack, is_cleanup)).await?
     {
         Some(baseline::snapshot(services, id).await?)
     } else {
         baseline::settings(services, pack).await?
     };
     Ok(FixedSettings(settings.map(|settings| (pack.to_owned(), settings)).into_iter().collect()))
+}
+
+/// Returns the snapshot of a pack's settings for the next tasks of a workflow, if these belong to a cleanup.
+async fn for_cleanup(services: &Services, workflow: &Execution, pack: &str, is_cleanup: bool) -> Result<Option<Id>> {
+    let above = ancestors(services, workflow.parent).await?;
+    let outer = cleaning_workflow(workflow, &above).map(|outer| outer.id);
+    let Some(cleaning) = outer.or(is_cleanup.then_some(workflow.id)) else { return Ok(None) };
+    let consents = consents::renewed(services, workflow).await?;
+    match used_settings::first(services, cleaning, &consents, pack).await? {
+        None => agreed(services, &consents, pack).await,
+        used => Ok(used),
+    }
 }
 
 /// Returns the settings with which an execution starts. Unless an approval covers it, none are fixed.

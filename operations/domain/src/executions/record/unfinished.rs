@@ -59,6 +59,11 @@ pub fn workflows() -> Query {
     with_status(statuses()).and(is_workflow())
 }
 
+/// Returns the query for workflows whose language has cleanups. An expression may name any action in them.
+pub fn able_to_clean_up() -> Query {
+    with_status(statuses()).and(Condition::Eq("runner", WorkflowLanguage::Orquesta.runner_type().into()))
+}
+
 /// Returns the query for executions that may read the files of their packs. Workflows, inquiries and waits read none.
 pub fn needing_pack_files() -> Query {
     let waiting = WorkflowLanguage::all_runner_types().chain(inquiry::RUNNERS).chain([waits::RUNNER]);

@@ -6,6 +6,7 @@ use model::{Execution, Json, ResultValue, Status};
 use serde_json::{Value, json};
 
 use super::{fault, view};
+use crate::executions::admit::used_settings::MIXED_SETTINGS;
 use crate::executions::update;
 use crate::{DomainError, Result, Services};
 
@@ -34,28 +35,36 @@ impl Failure {
             }
             _ => Value::Null,
         };
-        let errors = Vec::from_iter(fault::lasting_errors(&result).filter(|_| execution.action_is_workflow));
+        let (mixed, errors): (Vec<&Value>, Vec<&Value>) = fault::lasting_errors(&result)
+            .filter(|_| execution.action_is_workflow)
+            .partition(|error| error["data"][MIXED_SETTINGS].is_string());
+        let mixed = mixed.first().and_then(|error| error["message"].as_str()).map(str::to_owned);
         // The error of a policy may be left from before a re-run.
         let is_cancellation =
             execution.status == Status::Canceled && errors.iter().all(|error| error["data"]["policy"].is_string());
         if let Some(hidden) = execution.hidden_failure.as_deref().filter(|_| is_cancellation) {
-            return Ok(Self { cause: hidden.cause.clone(), task: hidden.task.clone(), is_cancellation: false });
+            let cause = with_notes(&hidden.cause, mixed.filter(|note| *note != hidden.cause).as_slice());
+            return Ok(Self { cause, task: hidden.task.clone(), is_cancellation: false });
         }
-        let mut cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
-        let later = Vec::from_iter(CLEANUP_SECTIONS.into_iter().filter_map(|section| {
+        let cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
+        let mut later = Vec::from_iter(CLEANUP_SECTIONS.into_iter().filter_map(|section| {
             let first = errors.iter().position(|error| error["cleanup"] == section).filter(|first| *first > 0)?;
             Some(format!("{section}: {}", fault::line(&json!({"errors": [errors[first]]}))?))
         }));
-        if !later.is_empty() {
-            let width = MAX_CAUSE_CHARS / (later.len() + 1) - " ()".len();
-            cause = later.iter().fold(format!("{cause:.width$}"), |cause, line| format!("{cause} ({line:.width$})"));
-        }
+        let is_cancellation = is_cancellation && mixed.is_none();
+        later.extend(mixed.filter(|note| *note != cause));
         let task = errors.first().and_then(|error| error["task_id"].as_str()).unwrap_or_default().to_owned();
-        Ok(Self { cause: format!("{cause:.MAX_CAUSE_CHARS$}"), task, is_cancellation })
+        Ok(Self { cause: with_notes(&cause, &later), task, is_cancellation })
     }
 }
 
-/// Returns a result with only the first error of the main tasks, and that of each section of the cleanup.
+/// Appends notes to a cause. All parts get the same share of the maximum length.
+fn with_notes(cause: &str, notes: &[String]) -> String {
+    let width = if notes.is_empty() { MAX_CAUSE_CHARS } else { MAX_CAUSE_CHARS / (notes.len() + 1) - " ()".len() };
+    notes.iter().fold(format!("{cause:.width$}"), |cause, note| format!("{cause} ({note:.width$})"))
+}
+
+/// Returns a result with only the first error of the main tasks, of each section of the cleanup, and of mixed settings.
 fn first_errors(result: &Json) -> Value {
     let mut errors = result.get("errors").and_then(Json::into_items).unwrap_or_default();
     errors.retain(|error| error.get("recovered").is_none());
@@ -66,7 +75,9 @@ fn first_errors(result: &Json) -> Value {
         let kept = ["message", "task_id", "data", "cleanup"].into_iter();
         kept.filter_map(|name| Some((name, error.get(name)?.into_value()))).collect::<Value>()
     };
-    json!({"errors": Vec::from_iter([None].into_iter().chain(CLEANUP_SECTIONS.map(Some)).filter_map(first).map(abridge))})
+    let mixed = errors.iter().find(|error| error.get("data").is_some_and(|data| data.get(MIXED_SETTINGS).is_some()));
+    let kept = [None].into_iter().chain(CLEANUP_SECTIONS.map(Some)).filter_map(first).chain(mixed);
+    json!({"errors": Vec::from_iter(kept.map(abridge))})
 }
 
 /// Records the failure that a canceled task hides in its workflow's execution. Must precede the workflow's

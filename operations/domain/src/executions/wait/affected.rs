@@ -63,6 +63,13 @@ impl Removal<'_> {
                 "Pack {pack} has unfinished workflows: {ids}. They fail if they call {action}, even to clean up."
             ));
         }
+        if let Self::Pack(pack) = self
+            && let Some(ids) = list(&*services.store, unfinished::able_to_clean_up()).await?
+        {
+            parts.push(format!(
+                "Unfinished workflows can call {pack} only to clean up. Its configuration is kept until they end: {ids}."
+            ));
+        }
         Ok((!parts.is_empty()).then(|| parts.join(" ")))
     }
 
@@ -117,6 +124,30 @@ fn withdrawn_rights(team: &Team, next: &Team) -> Vec<(String, Query)> {
     withdrawn
 }
 
+/// Returns the actions of other teams that the workflows of a pack may call.
+fn offered_to<'a>(teams: &'a Teams, pack: &str) -> Vec<&'a str> {
+    let Some(team) = teams.of_pack(pack) else { return Vec::new() };
+    teams.iter().flat_map(|other| other.offers_to(&team.name)).collect()
+}
+
+/// Names the unfinished workflows of a pack that loses offers, because they are withdrawn or their team is removed.
+async fn caller_warning(store: &dyn Store, before: &Teams, after: &Teams, pack: &str) -> Result<Option<String>> {
+    let Some(team) = after.of_pack(pack) else { return Ok(None) };
+    let (mut lost, kept) = (offered_to(before, pack), offered_to(after, pack));
+    lost.retain(|action| !kept.contains(action) && after.of_ref(action) != Some(team));
+    if lost.is_empty() {
+        return Ok(None);
+    }
+    let ids = list(store, Removal::Pack(pack).narrow(unfinished::workflows())).await?;
+    Ok(ids.map(|ids| {
+        format!(
+            "Pack {pack} loses the offer of {}, and has unfinished workflows: {ids}. Tasks that need the offer fail, \
+             including cleanup tasks.",
+            lost.join(", ")
+        )
+    }))
+}
+
 /// Names the unfinished executions of the packs that leave their teams, and those that may lose a right.
 pub async fn team_warnings(store: &dyn Store, before: &Teams, after: &Teams) -> Result<Vec<String>> {
     let mut warnings = Vec::new();
@@ -125,12 +156,13 @@ pub async fn team_warnings(store: &dyn Store, before: &Teams, after: &Teams) -> 
             if let Some(ids) = list(store, query).await? {
                 warnings.push(format!(
                     "Team {} no longer {right}, which may affect unfinished executions: {ids}. Those that have started \
-                     continue, and work that needs this right to start fails.",
+                     continue, and work that needs this right to start fails, including cleanups.",
                     team.name
                 ));
             }
         }
         for pack in &team.packs {
+            warnings.extend(caller_warning(store, before, after, pack).await?);
             let effect = match after.of_pack(pack) {
                 Some(next) if next.name == team.name => continue,
                 Some(next) => format!(

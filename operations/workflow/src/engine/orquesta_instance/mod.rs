@@ -189,6 +189,7 @@ impl WorkflowInstance for OrquestaInstance {
                     self.conductor.record_policy_cancellation(task, *route, &policy, &reason);
                 }
             }
+            MessageBody::CleanupWaits => self.conductor.restart_cleanup_clock(env.now),
             MessageBody::Timer { number, .. } => self.take_timer(Timer::deadline(number), env),
         }
         self.proceed(env);
@@ -217,6 +218,7 @@ impl WorkflowInstance for OrquestaInstance {
             | MessageBody::UntrustedResult
             | MessageBody::UnconfirmedHosts { .. }
             | MessageBody::CanceledByPolicy { .. }
+            | MessageBody::CleanupWaits
             | MessageBody::Held => None,
         };
         let active = status.and_then(|status| self.record_status(source, status));

@@ -139,6 +139,16 @@ impl Conductor {
         }
     }
 
+    /// Gives the current section its whole timeout again. That sets new timers, so it happens only once per checkpoint.
+    pub fn restart_cleanup_clock(&mut self, now: Timestamp) {
+        let timeout = self.cleanup_timeout();
+        let renewed = now.saturating_add(timeout);
+        let is_due = self.state.deadline.is_some_and(|at| at.saturating_add(timeout / CHECKPOINTS) <= renewed);
+        if self.section().is_some() && is_due {
+            self.set_cleanup_deadline(renewed, now);
+        }
+    }
+
     /// Removes the deadline of the current section, for a pause.
     pub fn stop_cleanup_clock(&mut self) {
         if self.section().is_some() {
