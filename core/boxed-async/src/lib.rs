@@ -93,7 +93,7 @@ fn box_future(attributes: &mut Vec<Attribute>, signature: &mut Signature, body: 
 struct NameLifetimes;
 
 impl VisitMut for NameLifetimes {
-    /// What a reference points to outlives it anyway, and keeps its own lifetimes, which may be invariant.
+    /// The target of a reference outlives it anyway, and keeps its own lifetimes, which may be invariant.
     fn visit_type_reference_mut(&mut self, reference: &mut syn::TypeReference) {
         self.visit_lifetime_mut(reference.lifetime.get_or_insert_with(|| parse_quote!('future)));
     }

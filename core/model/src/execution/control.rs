@@ -1,4 +1,4 @@
-//! What an execution records about requests to cancel, pause and resume it.
+//! Records of requests to cancel, pause and resume an execution.
 
 use serde::{Deserialize, Serialize};
 

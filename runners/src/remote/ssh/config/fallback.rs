@@ -25,7 +25,7 @@ const IGNORED: &str = "*algorithms *authentication *command *env *forward *keyty
     updatehostkeys usekeychain useprivilegedport useroaming verifyhostkeydns versionaddendum visualhostkey \
     warnweakcrypto xauthlocation !prox*";
 
-/// Whether a block applies to the host. Of several conditions, the least counts.
+/// Result of matching a block against the host. Of several conditions, the least counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Applies {
     No,
