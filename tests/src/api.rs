@@ -31,13 +31,22 @@ pub struct Reply {
     pub json: Value,
 }
 
+fn http_client(timeout: Duration) -> reqwest::Client {
+    // A second installation in the same process fails, which is harmless.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    // Nodes are reached without TLS, and loading the machine's authorities is slow.
+    let http = reqwest::Client::builder().tls_certs_only([]).timeout(timeout).no_proxy().build();
+    http.expect("a plain client can be built")
+}
+
 impl Api {
     pub fn anonymous(base: &str) -> Self {
-        // A second installation in the same process fails, which is harmless.
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        // Nodes are reached without TLS, and loading the machine's authorities is slow.
-        let http = reqwest::Client::builder().tls_certs_only([]).timeout(Duration::from_secs(30)).no_proxy().build();
-        Self { http: http.expect("a plain client can be built"), base: base.to_owned(), token: String::new() }
+        Self { http: http_client(Duration::from_secs(30)), base: base.to_owned(), token: String::new() }
+    }
+
+    /// Returns a client for requests that take long.
+    pub fn with_timeout(&self, timeout: Duration) -> Self {
+        Self { http: http_client(timeout), ..self.clone() }
     }
 
     /// Returns a client with the same credentials for another address.

@@ -181,6 +181,7 @@ async fn lists_read_long_executions_a_few_at_a_time() -> Result<()> {
         ids.insert(0, json!({"id": api.run("default.take", parameters.clone()).await?}));
     }
     // Eight lists of 160 MB each.
+    let api = api.with_timeout(2 * TEST_TIMEOUT);
     let paths: Vec<String> =
         (50..58).map(|limit| format!("/v1/executions?include_attributes=id&limit={limit}")).collect();
     for list in try_join_all(paths.iter().map(|path| api.get(path))).await? {
