@@ -391,7 +391,7 @@ finally: [report, spare]
   await page.getByText("Task hold is waiting for the signal “rollout”.").waitFor();
   await picture(page, "execution-wait");
   await run(api, "core.signal", { name: "rollout" });
-  await page.getByRole("region", { name: "Cause" }).getByText("disk full").waitFor();
+  await page.getByRole("region", { name: "Cause" }).getByText("disk full", { exact: true }).waitFor();
   await page.getByRole("region", { name: "Cleanup" }).getByText("undo: no snapshot").waitFor();
   await checkAccessibility(page);
   await picture(page, "execution-cleanup");
