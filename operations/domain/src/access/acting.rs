@@ -33,13 +33,25 @@ pub fn owner(services: &Services, rule: &Rule) -> Option<String> {
     user.filter(|user| *user != services.settings.system_user).map(str::to_owned)
 }
 
+/// Returns the team that now has the packs of the workflows that act as `former`, from this many levels above an execution.
+fn present_team<'a>(teams: &'a Teams, execution: &Execution, above: usize, former: &str) -> Option<&'a Team> {
+    // Beyond the root, a client has written the contexts.
+    let levels = execution.context.levels().take(execution.depth.saturating_add(1)).skip(above);
+    let levels = levels.take_while(|level| level.server.acting_team.as_deref() == Some(former));
+    levels.filter_map(|level| level.pack.as_deref()).find_map(|pack| teams.of_pack(pack))
+}
+
+/// Returns the team of a [current] execution, or of the workflow that calls it, if that team was removed and not renamed.
+pub(crate) fn removed_team<'a>(teams: &Teams, execution: &'a Execution) -> Option<&'a str> {
+    let caller = execution.parent.and(execution.calling_team());
+    let caller = caller.filter(|name| present_team(teams, execution, 1, name).is_none());
+    execution.context.server.acting_team.as_deref().into_iter().chain(caller).find(|name| teams.get(name).is_none())
+}
+
 /// Returns the team that now has the pack for which an execution acts as another one.
 fn successor<'a>(teams: &'a Teams, execution: &Execution) -> Option<&'a Team> {
     let former = execution.context.server.acting_team.as_deref()?;
-    // Beyond the root, a client has written the contexts.
-    let levels = execution.context.levels().take(execution.depth.saturating_add(1));
-    let levels = levels.take_while(|level| level.server.acting_team.as_deref() == Some(former));
-    let of_action = levels.filter_map(|level| level.pack.as_deref()).find_map(|pack| teams.of_pack(pack));
+    let of_action = present_team(teams, execution, 0, former);
     let rule = execution.cause.as_ref().filter(|_| execution.context.requester() == Some(Principal::Team(former)));
     of_action.or_else(|| teams.of_ref(&rule?.rule_ref)).filter(|team| team.name != former)
 }

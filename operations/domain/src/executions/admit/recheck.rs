@@ -4,7 +4,7 @@
 //! |---|---|
 //! | the action | it exists, is enabled, and is open to its caller. A dropped one still serves workflows and queued work |
 //! | the rights of the requester, authors and editor | they may run the action, and use its pool |
-//! | teams, their offers and uses | its team exists and may use the pool; the caller's team may run the action |
+//! | teams, their offers and uses | its team exists and may use the pool; the caller's team exists and may run the action |
 //!
 //! A cleanup needs none of these rights, and outlasts the removal of its pack. Policies and choices can make an execution
 //! wait again, so they are checked in [`wait`](crate::executions::wait).
@@ -146,7 +146,7 @@ async fn check_rights(services: &Services, rights: &dyn UserRights, execution: &
         super::acting_team::require_joinable(services, team, &execution).await?;
         acting::join_team(team, execution.to_mut());
     }
-    if let Some(team) = execution.context.server.acting_team.as_deref().filter(|name| teams.get(name).is_none()) {
+    if let Some(team) = acting::removed_team(&teams, &execution) {
         return Err(DomainError::Invalid(format!("Team \"{team}\" was removed.")));
     }
     let mut users = execution.admitted_for.clone();
