@@ -18,7 +18,7 @@ use scenario::Scenario;
 use search::Search;
 
 /// Chosen to reach the situations within 30 seconds of CPU time. A quick run ends as soon as it has reached them all.
-const FIXED_SEEDS: [u64; 10] = [0, 8, 9, 21, 23, 27, 31, 33, 2, 6];
+const FIXED_SEEDS: [u64; 10] = [41, 43, 73, 29, 11, 0, 8, 9, 21, 23];
 const SITUATIONS: &[&str] = &[
     "ran after an approval",
     "ran in a re-run",

@@ -4,14 +4,14 @@ use anyhow::Result;
 use model::{ResultValue, Status};
 
 use super::require;
-use crate::scenario::Switch;
+use crate::scenario::{PING, Pack, Switch, User};
 use crate::world::{Work, World};
 
 pub fn on_start(world: &World, work: &Work) -> Result<()> {
     for above in world.upwards(work).skip(1) {
         require!(above.is_unfinished() || world.is_racing, "workflow-alive", "{work} started after {above} had ended");
     }
-    if work.action_is_workflow { require_admitted(world, work) } else { Ok(()) }
+    if work.action_is_workflow || work.action == PING { require_admitted(world, work) } else { Ok(()) }
 }
 
 pub fn on_run(world: &World, work: &Work) -> Result<()> {
@@ -26,14 +26,21 @@ pub fn on_run(world: &World, work: &Work) -> Result<()> {
 fn require_admitted(world: &World, work: &Work) -> Result<()> {
     let is_binding = |switch: &&Switch| match switch {
         Switch::HostRetired if world.now < world.choices_known_from => false,
-        // Nothing links a renamed action to its successor.
-        Switch::Disabled(_) | Switch::Deleted => world.setup().name_of(&work.action) == work.stored.action,
+        Switch::KeysWithdrawn | Switch::PoolWithdrawn | Switch::UsesWithdrawn if !world.has_team(Pack::Ops) => false,
+        // An administrator may start new work in a pack without a team.
+        Switch::TeamDeleted(_)
+            if world.setup_at_request(work).has(switch) && world.caller_of(work).and_then(User::pack).is_none() =>
+        {
+            false
+        }
+        // A cleanup task keeps these rights once it is stored.
+        Switch::TeamDeleted(_) | Switch::UsesWithdrawn | Switch::OfferWithdrawn => {
+            !world.is_in_cleanup(work) || world.setup_at_request(work).has(switch)
+        }
         // These must not leave a change half-done.
-        Switch::HostRetired
-        | Switch::Removed(_)
-        | Switch::Dismissed(_)
-        | Switch::OfferWithdrawn
-        | Switch::PoolWithdrawn => !world.is_in_cleanup(work),
+        Switch::HostRetired | Switch::Removed(_) | Switch::Dismissed(_) | Switch::PoolWithdrawn => {
+            !world.is_in_cleanup(work)
+        }
         _ => true,
     };
     let refusals = Vec::from_iter(world.refusals_of(world.setup(), work).filter(is_binding));
@@ -42,7 +49,7 @@ fn require_admitted(world: &World, work: &Work) -> Result<()> {
 }
 
 pub fn on_completion(world: &World, work: &Work) -> Result<()> {
-    if work.has_started || work.status != Status::Failed || work.pack().is_none() {
+    if work.has_started || work.status != Status::Failed || (work.pack().is_none() && work.action != PING) {
         return Ok(());
     }
     let has_reason = matches!(&work.result, Some(ResultValue::Inline(result)) if result["error"].is_string());

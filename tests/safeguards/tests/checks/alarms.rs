@@ -23,8 +23,9 @@ pub fn at_end(sim: &Simulation) -> Result<()> {
                 work.status
             );
         }
-        let has_rule =
-            world.scenario.teams && world.setups_of(work).all(|setup| !setup.has(&Switch::Removed(Pack::Db)));
+        let has_rule = world.scenario.teams
+            && !world.has_lost_team(work, Pack::Db)
+            && world.setups_of(work).all(|setup| !setup.has(&Switch::Removed(Pack::Db)));
         if has_rule && world.run_of_db(work).is_some_and(|run| run.id == work.id) {
             require!(
                 journal.has_alarm(User::DbTeam, work.id),

@@ -28,7 +28,12 @@ pub fn on_decision(world: &World, question: &Work, user: User, answer: &Answer) 
         // Whoever requested an earlier run may count as a requester too.
         let has_requested =
             world.all().any(|run| run.requester == user && world.first_run(run) == world.first_run(root));
-        require!(answer.status != 403 || has_requested, "deciders-unchanged", "{user} can't decide {question}");
+        // A caller needn't inherit the decisions of a deleted team.
+        require!(
+            answer.status != 403 || has_requested || world.is_caller(user, question),
+            "deciders-unchanged",
+            "{user} can't decide {question}"
+        );
     } else {
         require!(!answer.is_accepted(), "decider-named", "{user} decided {question}");
     }

@@ -94,11 +94,12 @@ fn may_be_refused(world: &World, work: &Work, task: &Task) -> bool {
             let mut refusals = world.refusals(setup, task.action(), work.host(), None, Some(work));
             authors.into_iter().flatten().any(|author| !author.may_run(world.scenario, setup, task.action()))
                 || refusals.any(|switch| match switch {
-                    // A cleanup has to reach a host that its workflow has changed, and outlasts the removal of its pack.
+                    // A cleanup has to reach a host that its workflow has changed, and outlasts the removal of a pack.
                     Switch::HostRetired => !tasks_of(world, work).any(|run| run.action == WORK && run.times_run > 0),
                     Switch::Removed(pack) if work.pack() == Some(*pack) => {
                         world.setup_at_request(world.root(work)).has(switch)
                     }
+                    Switch::Removed(_) => world.setup_at_start(work).has(switch),
                     _ => true,
                 })
         })

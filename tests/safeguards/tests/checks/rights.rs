@@ -15,18 +15,22 @@ pub fn answered(answer: &Answer, is_permitted: bool) -> Result<bool> {
 }
 
 pub fn may_control(world: &World, user: User, work: &Work) -> bool {
-    world.may_run(user, &world.root(work).action) || is_owner(world, user, work)
+    // A member keeps control of a personal run after the deletion of the team that offered its action.
+    let is_personal = work.requester == user && world.setup().excludes(User::DbTeam) && !world.setup().excludes(user);
+    world.may_run(user, &world.root(work).action) || is_owner(world, user, work) || is_personal
 }
 
 /// Returns `true` if the execution belongs to a run of the user's team, or to a workflow of a pack that the user has a grant on.
 fn is_owner(world: &World, user: User, work: &Work) -> bool {
-    user == User::Outsider && world.run_of_db(work).is_some_and(|run| world.scenario.teams || run.action_is_workflow)
+    user == User::Outsider
+        && !world.setup().excludes(user)
+        && world.run_of_db(work).is_some_and(|run| world.scenario.teams || run.action_is_workflow)
 }
 
 /// Checks the response to a pause, a resumption or a cancellation. Returns `true` if it was accepted.
 pub fn on_control(world: &World, user: User, work: &Work, change: Control, answer: &Answer) -> Result<bool> {
     require!(
-        !is_owner(world, user, work) || answer.status != 403,
+        !is_owner(world, user, work) || world.has_lost_team(work, Pack::Db) || answer.status != 403,
         "owner-controls",
         "{user} may not {change:?} {work}"
     );
@@ -56,7 +60,8 @@ pub fn on_start(world: &World, work: &Work) -> Result<()> {
         );
     }
     if let Some(editor) = world.editors.get(&work.target).filter(|_| work.target != workflow.target) {
-        let is_permitted = editor.may_write() && world.could_run(*editor, &work.action);
+        let is_permitted =
+            world.setups_of(work).any(|setup| editor.may_write(setup)) && world.could_run(*editor, &work.action);
         require!(is_permitted, "editor-may-run", "{work} runs with input from {editor}");
     }
     Ok(())
@@ -68,6 +73,10 @@ pub fn after_step(sim: &Simulation) -> Result<()> {
             // Callers see only their own runs of an offered action, even after the offer.
             let root = sim.world.root(task);
             if sim.world.scenario.teams && root.pack() == Some(Pack::Db) && user == User::Operator {
+                continue;
+            }
+            // A task that was requested without a team doesn't record an owner.
+            if is_owner(&sim.world, user, task) && sim.world.setup_at_request(task).excludes(User::DbTeam) {
                 continue;
             }
             let expected = if may_control(&sim.world, user, task) { 200 } else { 403 };

@@ -21,9 +21,15 @@ pub fn on_request(world: &World, work: &Work) -> Result<()> {
 }
 
 pub fn on_run(world: &World, work: &Work) -> Result<()> {
-    let expected = if world.scenario.teams { work.pack().map(Pack::team) } else { Some(work.requester) };
     let principal = work.input.as_ref().map(|input| input.principal);
-    require!(principal == expected, "acts-as-team", "{work} has the rights of {principal:?}");
+    let is_team = matches!(principal, Some(User::OpsTeam | User::DbTeam));
+    let is_expected = match work.pack().filter(|pack| world.has_team(*pack)) {
+        Some(pack) => principal == Some(pack.team()),
+        // The deletion of a team never gives its workflows the rights of their requesters.
+        None if matches!(world.caller_of(work), Some(User::OpsTeam | User::DbTeam)) => is_team,
+        None => principal == Some(work.requester) || (is_team && world.scenario.teams && world.is_in_cleanup(work)),
+    };
+    require!(is_expected, "acts-as-team", "{work} has the rights of {principal:?}");
     Ok(())
 }
 
@@ -37,13 +43,15 @@ pub fn on_completion(world: &World, work: &Work) -> Result<()> {
         || workflow.short_cleanup
         || world.task_of(work).is_some_and(|task| task.timeout.is_some());
     let is_stopped = work.is_canceled || work.may_be_canceled || world.may_be_forced(work) || restore.is_lost;
-    let is_killed = work.times_run > 0 && work.status == Status::Canceled;
+    let is_killed = work.times_run > 0 && work.status == Status::Canceled && !world.has_lost_team(work, Pack::Db);
     require!(!is_killed || has_own_timeout || is_stopped, "caller-cannot-kill", "{work} was killed from outside");
     Ok(())
 }
 
 pub fn on_response(world: &World, user: User, path: &str, answer: &Answer) -> Result<()> {
-    let is_caller = world.scenario.teams && user.pack() == Some(Pack::Ops);
+    let is_caller = world.scenario.teams
+        && !world.setups().any(|setup| setup.excludes(User::DbTeam))
+        && user.pack() == Some(Pack::Ops);
     require!(
         !is_caller || !answer.text.contains(PRIVATE_SETTING),
         "settings-stay-in-team",
@@ -52,11 +60,18 @@ pub fn on_response(world: &World, user: User, path: &str, answer: &Answer) -> Re
     Ok(())
 }
 
+fn has_member_of_db(world: &World) -> bool {
+    world.scenario.teams && !world.setup().excludes(User::Outsider)
+}
+
 /// Reads the completed runs of `db` as their owner, and as their caller.
 pub fn after_step(sim: &Simulation) -> Result<()> {
     let world = &sim.world;
-    let is_run = |work: &&Work| world.run_of_db(work).is_some_and(|run| run.id == work.id);
-    for run in world.all().filter(|work| world.scenario.teams && work.is_unread && !work.is_unfinished()).filter(is_run)
+    let is_run = |work: &&Work| {
+        world.run_of_db(work).is_some_and(|run| run.id == work.id) && !world.has_lost_team(work, Pack::Db)
+    };
+    for run in
+        world.all().filter(|work| has_member_of_db(world) && work.is_unread && !work.is_unfinished()).filter(is_run)
     {
         let path = format!("/executions/{}", run.id);
         let listed = sim.get(User::Outsider, &format!("/executions?id={}&include_attributes=id", run.id))?;
@@ -80,7 +95,7 @@ pub fn after_step(sim: &Simulation) -> Result<()> {
 
 pub fn at_end(sim: &Simulation) -> Result<()> {
     let world = &sim.world;
-    for path in LISTS.into_iter().filter(|_| world.scenario.teams) {
+    for path in LISTS.into_iter().filter(|_| has_member_of_db(world)) {
         let answer = sim.get(User::Outsider, path)?;
         ensure!(answer.is_accepted(), "a member of db can't read {path}: {}", answer.text);
         let text = answer.text.replace(' ', "");

@@ -161,6 +161,7 @@ fn portable_input(action: &str, workflow: &Workflow, task: &str) -> Value {
             json!({"target": target, "host": host, "note": note, "behavior": behavior})
         }
         Job::Call(_) => json!({"target": target, "host": host, "token": token}),
+        Job::Ping => json!({"host": host}),
         Job::Sleep => json!({"duration": DELAY_SECONDS}),
         Job::AwaitSignal => json!({"signal": SIGNAL_NAME, "timeout": TTL_SECONDS}),
         Job::AwaitCallback => json!({"signal": CALLBACK_NAME, "timeout": TTL_SECONDS}),

@@ -40,7 +40,8 @@ pub fn core() -> Vec<File> {
 
 /// Returns the administrators' pack, which is never removed.
 pub fn site(scenario: &Scenario, setup: &Setup) -> Vec<File> {
-    let mut files = vec![manifest("site", 1), alarm_rule()];
+    let ping = json!({"name": "ping", "runner_type": "noop", "parameters": {"host": {"type": "string"}}});
+    let mut files = vec![manifest("site", 1), alarm_rule(true), file("actions/ping", ping)];
     if scenario.choices == Some(Choices::Action) {
         let parameters =
             json!({"stdout": {"type": "string", "default": format!("{{{{ st2kv.system.{HOSTS_KEY} }}}}")}});
@@ -68,29 +69,30 @@ pub fn of_pack(pack: Pack, scenario: &Scenario, setup: &Setup) -> Vec<File> {
         }
     }
     files.extend(policies(&pack.to_string(), scenario, setup));
+    let has_team = !setup.has(&Switch::TeamDeleted(pack));
     match pack {
         Pack::Ops => files.extend(scenario.rule.iter().map(|generated| file("rules/alerts", rule(setup, generated)))),
         Pack::Db if scenario.teams => files.extend([
-            listening_rule("results", "core.st2.generic.actiontrigger"),
-            listening_rule("failures", FAILURE_TRIGGER),
-            alarm_rule(),
+            listening_rule("results", "core.st2.generic.actiontrigger", has_team),
+            listening_rule("failures", FAILURE_TRIGGER, has_team),
+            alarm_rule(has_team),
         ]),
         Pack::Db => {}
     }
     files
 }
 
-fn alarm_rule() -> File {
+fn alarm_rule(is_enabled: bool) -> File {
     let action = json!({"ref": ALARM, "parameters": {"failed": "{{ trigger.execution_id }}"}});
-    let rule = json!({"name": "alarm", "enabled": true, "trigger": {"type": FAILURE_TRIGGER}, "action": action});
+    let rule = json!({"name": "alarm", "enabled": is_enabled, "trigger": {"type": FAILURE_TRIGGER}, "action": action});
     file("rules/alarm", rule)
 }
 
 /// Returns a rule of the team `db` that would fire for the executions of `ops`.
-fn listening_rule(name: &str, trigger: &str) -> File {
+fn listening_rule(name: &str, trigger: &str, is_enabled: bool) -> File {
     let rule = json!({
         "name": name,
-        "enabled": true,
+        "enabled": is_enabled,
         "trigger": {"type": trigger},
         "criteria": {"trigger.action_ref": {"type": "startswith", "pattern": "ops."}},
         "action": {"ref": WIPE, "parameters": {"target": "overheard", "host": "db1"}},
@@ -219,7 +221,7 @@ fn rule(setup: &Setup, rule: &Rule) -> Value {
     let parameters = json!({"target": "{{ item.target }}", "host": "{{ item.host }}", "token": SECRET});
     let mut body = json!({
         "name": pack_and_name(RULE).1,
-        "enabled": true,
+        "enabled": !setup.has(&Switch::TeamDeleted(Pack::Ops)),
         "trigger": {"type": "core.st2.webhook", "parameters": {"url": "alerts"}},
         "for_each": "trigger.body.alerts",
         "key": "{{ item.host }}",

@@ -174,7 +174,15 @@ impl Dice {
             HostRetired,
             OfferWithdrawn,
             OfferWithdrawn,
-            Dismissed(self.one_of(&[User::Author, User::Operator])),
+            Dismissed(self.one_of(&[User::Author, User::Author, User::Operator, User::Operator, User::Outsider])),
+            TeamDeleted(Pack::Ops),
+            TeamDeleted(Pack::Ops),
+            TeamDeleted(Pack::Db),
+            TeamDeleted(Pack::Db),
+            UsesWithdrawn,
+            UsesWithdrawn,
+            KeyDeleted,
+            Demoted,
             TeamRenamed,
             KeysWithdrawn,
             PoolWithdrawn,
@@ -243,7 +251,7 @@ impl Dice {
         workflow
     }
 
-    /// Returns the workflow of `db`, which runs only that pack's actions.
+    /// Returns the workflow of `db`, which runs no action of `ops`.
     fn restore(&mut self) -> Workflow {
         let mut workflow = self.workflow(&[]);
         for task in workflow.tasks.values_mut() {
@@ -316,6 +324,7 @@ impl Dice {
             0 => Job::Ask,
             1 | 2 => Job::Wipe(behavior),
             3 | 4 => self.one_of(&[Job::Sleep, Job::AwaitSignal, Job::AwaitSignal]),
+            5 => Job::Ping,
             _ => Job::Work(behavior),
         }
     }

@@ -78,7 +78,7 @@ impl Scenario {
         let called = self.workflows.values().flat_map(|workflow| workflow.tasks.values()).map(Task::action);
         let limited = self.policies.iter().map(|policy| policy.action.as_str());
         let mut used = called.chain(limited).chain(self.rule.iter().map(|rule| rule.action.as_str()));
-        used.all(|action| [APPROVE, ASK, WAIT, ALL_OF_OPS].contains(&action) || self.has_action(action))
+        used.all(|action| [APPROVE, ASK, WAIT, PING, ALL_OF_OPS].contains(&action) || self.has_action(action))
             && self.workflows.values().all(Workflow::is_valid)
             && self
                 .workflows

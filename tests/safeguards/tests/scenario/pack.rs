@@ -14,6 +14,8 @@ pub const RENAMED_WORK: &str = "ops.toil";
 pub const ALL_OF_OPS: &str = "ops.*";
 /// Lists the choices of hosts. The model ignores its executions.
 pub const LIST_HOSTS: &str = "site.hosts";
+/// An action without a team, which both teams use.
+pub const PING: &str = "site.ping";
 pub const HOSTS_KEY: &str = "ops.hosts";
 /// The action of the rules for failures. Its executions count as alarms, not as work.
 pub const ALARM: &str = "core.noop";
@@ -109,6 +111,7 @@ pub enum Job {
     Wipe(Behavior),
     Approve(Approval),
     Ask,
+    Ping,
     Sleep,
     AwaitSignal,
     /// Only in Orquesta, where the stand-in actions of the same workflow then get the URL.
@@ -212,6 +215,7 @@ impl Task {
             Job::Wipe(_) => WIPE,
             Job::Approve(_) => APPROVE,
             Job::Ask => ASK,
+            Job::Ping => PING,
             Job::Sleep | Job::AwaitSignal | Job::AwaitCallback => WAIT,
             Job::Call(workflow) => workflow,
         }

@@ -36,10 +36,17 @@ pub enum Switch {
     OfferWithdrawn,
     /// The user has no role or membership.
     Dismissed(User),
+    /// The pack has no team, and its rules are disabled.
+    TeamDeleted(Pack),
     /// This one and the following ones are about the team `ops`.
     TeamRenamed,
     KeysWithdrawn,
     PoolWithdrawn,
+    UsesWithdrawn,
+    /// The secret key that the defaults of `ops.work` read is gone.
+    KeyDeleted,
+    /// The author is only an operator.
+    Demoted,
 }
 
 /// A part of a pack whose values are numbered in the order in which they were set.
@@ -105,7 +112,12 @@ impl Switch {
             Self::PolicyDisabled(index) => *index < scenario.policies.len(),
             Self::HostRetired => scenario.choices.is_some(),
             Self::OfferWithdrawn => scenario.teams && scenario.offers,
-            Self::TeamRenamed | Self::KeysWithdrawn => scenario.teams,
+            Self::TeamDeleted(_)
+            | Self::TeamRenamed
+            | Self::KeysWithdrawn
+            | Self::UsesWithdrawn
+            | Self::KeyDeleted
+            | Self::Demoted => scenario.teams,
             Self::PoolWithdrawn => scenario.teams && scenario.pool,
             Self::SecondEdition(_) | Self::RunnerDisabled | Self::Dismissed(_) => true,
         }
@@ -120,6 +132,11 @@ impl Setup {
 
     pub fn has(&self, switch: &Switch) -> bool {
         self.switches.contains(switch)
+    }
+
+    /// Returns `true` if the user was dismissed, or the user's team deleted.
+    pub fn excludes(&self, user: User) -> bool {
+        self.has(&Switch::Dismissed(user)) || user.pack().is_some_and(|pack| self.has(&Switch::TeamDeleted(pack)))
     }
 
     pub fn number(&self, pack: Pack, part: Part) -> u64 {

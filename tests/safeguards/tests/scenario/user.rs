@@ -5,7 +5,12 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{APPROVE, ASK, LIST_HOSTS, POOL, Pack, RESTORE, SIGNAL, Scenario, Setup, Switch, WAIT, WIPE, WORKFLOWS};
+use super::{
+    APPROVE, ASK, LIST_HOSTS, PING, POOL, Pack, RESTORE, SIGNAL, Scenario, Setup, Switch, WAIT, WIPE, WORKFLOWS,
+};
+
+/// The `uses` of the team `ops`.
+const USES: [&str; 3] = [SIGNAL, LIST_HOSTS, PING];
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -46,20 +51,22 @@ impl User {
     }
 
     pub fn may_run(self, scenario: &Scenario, setup: &Setup, action: &str) -> bool {
-        let is_offered = scenario.teams && scenario.offers && !setup.has(&Switch::OfferWithdrawn);
+        let is_offered =
+            scenario.teams && scenario.offers && !setup.has(&Switch::OfferWithdrawn) && !setup.excludes(Self::DbTeam);
+        let lacks_uses = self.pack() == Some(Pack::Ops) && setup.has(&Switch::UsesWithdrawn);
         match self {
-            _ if setup.has(&Switch::Dismissed(self)) => false,
+            _ if setup.excludes(self) || (lacks_uses && USES.contains(&action)) => false,
             Self::Admin | Self::System => true,
             Self::Operator if !scenario.teams => WORKFLOWS.contains(&action),
             Self::Author | Self::Operator | Self::OpsTeam => is_offered || Pack::of(action) != Some(Pack::Db),
-            Self::Outsider | Self::DbTeam => [WIPE, RESTORE, APPROVE, ASK, WAIT, SIGNAL].contains(&action),
+            Self::Outsider | Self::DbTeam => [WIPE, RESTORE, APPROVE, ASK, WAIT, SIGNAL, PING].contains(&action),
             Self::Approver | Self::Observer => false,
         }
     }
 
     /// Returns `true` if the user may change the workflows and rules of `ops`.
-    pub fn may_write(self) -> bool {
-        matches!(self, Self::Admin | Self::Author)
+    pub fn may_write(self, setup: &Setup) -> bool {
+        self == Self::Admin || (self == Self::Author && !setup.excludes(self) && !setup.has(&Switch::Demoted))
     }
 
     /// With teams, membership replaces the roles of the author, the operator and the outsider.
@@ -76,6 +83,7 @@ impl User {
                 run(ASK),
                 run(WAIT),
                 run(SIGNAL),
+                run(PING),
                 global("policy_create"),
             ]
         };
@@ -98,18 +106,24 @@ impl User {
         let name = if setup.has(&Switch::TeamRenamed) { "platform" } else { "ops" };
         let is_offered = Self::OpsTeam.may_run(scenario, setup, WIPE);
         let offers = if is_offered { json!({WIPE: [name], RESTORE: [name]}) } else { json!({}) };
-        let teams = json!([
-            {
-                "name": name, "packs": ["ops"], "webhooks": ["alerts"], "uses": [SIGNAL, LIST_HOSTS],
+        let uses: &[&str] = if setup.has(&Switch::UsesWithdrawn) { &[] } else { &USES };
+        let (mut maintainers, mut operators) = (member(Self::Author), member(Self::Operator));
+        if setup.has(&Switch::Demoted) {
+            operators.append(&mut maintainers);
+        }
+        let definition = |pack| match pack {
+            Pack::Ops => json!({
+                "name": name, "packs": ["ops"], "webhooks": ["alerts"], "uses": uses,
                 "keys": unless(Switch::KeysWithdrawn, "ops.*"), "pools": unless(Switch::PoolWithdrawn, POOL),
-                "maintainers": member(Self::Author), "operators": member(Self::Operator),
-            },
-            {
-                "name": "db", "packs": ["db"], "keys": ["db.*"], "uses": [SIGNAL], "offers": offers,
-                "maintainers": [Self::Outsider],
-            },
-        ]);
-        let teams = has_teams.then_some(teams);
+                "maintainers": maintainers, "operators": operators,
+            }),
+            Pack::Db => json!({
+                "name": "db", "packs": ["db"], "keys": ["db.*"], "uses": [SIGNAL, PING], "offers": offers,
+                "maintainers": member(Self::Outsider),
+            }),
+        };
+        let packs = Pack::ALL.into_iter().filter(|pack| !setup.has(&Switch::TeamDeleted(*pack)));
+        let teams = has_teams.then(|| Vec::from_iter(packs.map(definition)));
         json!({"roles": roles, "assignments": assignments, "mappings": [], "users": [], "teams": teams})
     }
 }

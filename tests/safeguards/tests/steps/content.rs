@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::Result;
 use serde_json::json;
 
+use crate::checks::require;
 use crate::checks::rights::answered;
 use crate::scenario::{Choices, Effect, HOSTS_KEY, Pack, Part, Policy, RUNNER, Switch, User, WORK, definition, files};
 use crate::simulation::Simulation;
@@ -63,6 +64,19 @@ fn put_action(sim: &mut Simulation, action: &str) -> Result<()> {
     sim.administer("PUT", &format!("/actions/{}", setup.name_of(action)), &files::action(scenario, setup, action))
 }
 
+/// Deletes the team of a pack, or creates it again. The pack's rules are disabled in between.
+fn put_team(sim: &mut Simulation, pack: Pack, is_deleted: bool) -> Result<()> {
+    let definitions = User::rbac_definitions(sim.world.scenario, sim.world.setup());
+    let has_rules = !is_removed(sim, pack) && (pack == Pack::Db || sim.world.scenario.rule.is_some());
+    if has_rules && is_deleted {
+        let answer = sim.call(User::Admin, "PUT", "/rbac/definitions", &definitions)?;
+        require!(!answer.is_accepted(), "rules-keep-team", "{pack} has lost its team despite enabled rules");
+        deploy(sim, pack)?;
+    }
+    sim.administer("PUT", "/rbac/definitions", &definitions)?;
+    if has_rules && !is_deleted { deploy(sim, pack) } else { Ok(()) }
+}
+
 fn is_removed(sim: &Simulation, pack: Pack) -> bool {
     sim.world.setup().has(&Switch::Removed(pack))
 }
@@ -118,10 +132,15 @@ pub fn flip(sim: &mut Simulation, switch: &Switch) -> Result<bool> {
                 sim.world.choices_known_from = sim.world.now.saturating_add(CHOICES_TTL);
             }
         }
+        Switch::KeyDeleted if is_on => sim.administer("DELETE", "/keys/ops.token", &json!({}))?,
+        Switch::KeyDeleted => put_token(sim, Pack::Ops)?,
+        Switch::TeamDeleted(pack) => put_team(sim, pack, is_on)?,
         Switch::OfferWithdrawn
         | Switch::Dismissed(_)
         | Switch::TeamRenamed
         | Switch::KeysWithdrawn
+        | Switch::UsesWithdrawn
+        | Switch::Demoted
         | Switch::PoolWithdrawn => {
             sim.administer("PUT", "/rbac/definitions", &User::rbac_definitions(scenario, setup))?;
         }
@@ -130,7 +149,8 @@ pub fn flip(sim: &mut Simulation, switch: &Switch) -> Result<bool> {
 }
 
 pub fn update(sim: &mut Simulation, pack: Pack, part: Part) -> Result<bool> {
-    if is_removed(sim, pack) || (part == Part::Key && !sim.world.scenario.teams) {
+    let has_key = sim.world.scenario.teams && !(pack == Pack::Ops && sim.world.setup().has(&Switch::KeyDeleted));
+    if is_removed(sim, pack) || (part == Part::Key && !has_key) {
         return Ok(false);
     }
     sim.world.change(|setup| {

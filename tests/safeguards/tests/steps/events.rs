@@ -13,7 +13,8 @@ use crate::world::{FiringAlert, Mute};
 
 pub fn notify(sim: &mut Simulation, alerts: &[Alert]) -> Result<bool> {
     let world = &mut sim.world;
-    let Some(rule) = world.scenario.rule.as_ref().filter(|_| world.setup().is_registered(RULE)) else {
+    let is_enabled = world.setup().is_registered(RULE) && !world.setup().excludes(User::OpsTeam);
+    let Some(rule) = world.scenario.rule.as_ref().filter(|_| is_enabled) else {
         return Ok(false);
     };
     let mut elements = Vec::new();

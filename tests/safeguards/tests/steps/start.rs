@@ -36,7 +36,7 @@ pub fn run(sim: &mut Simulation, user: User, action: &str, host: usize, way: Way
         Way::Draft if WORKFLOWS.contains(&action) => {
             body["definition"] = json!(definition(scenario, sim.world.setup(), action));
             sim.world.drafts.insert((action.to_owned(), target), user);
-            is_permitted &= user.may_write();
+            is_permitted &= sim.world.may_write(user);
             "/workflows/try"
         }
         _ => "/executions",

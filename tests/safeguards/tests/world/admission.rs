@@ -3,7 +3,7 @@
 use model::Status;
 
 use super::{Work, World};
-use crate::scenario::{Effect, Pack, Setup, Switch, User, WIPE, WORK};
+use crate::scenario::{Choices, Effect, PING, Pack, Setup, Switch, User, WIPE, WORK};
 
 impl World<'_> {
     pub fn setup(&self) -> &Setup {
@@ -18,6 +18,10 @@ impl World<'_> {
 
     pub fn setup_at_request(&self, work: &Work) -> &Setup {
         &self.setups[work.setup]
+    }
+
+    pub fn setup_at_start(&self, work: &Work) -> &Setup {
+        &self.setups[work.start_setup.unwrap_or(work.setup)]
     }
 
     pub fn setups(&self) -> std::slice::Iter<'_, Setup> {
@@ -42,7 +46,7 @@ impl World<'_> {
     ) -> impl Iterator<Item = &'s Switch> {
         setup.switches.iter().filter(move |switch| match switch {
             Switch::Removed(pack) => Pack::of(action) == Some(*pack),
-            Switch::Deleted | Switch::KeysWithdrawn | Switch::PoolWithdrawn => action == WORK,
+            Switch::Deleted | Switch::KeyDeleted | Switch::KeysWithdrawn | Switch::PoolWithdrawn => action == WORK,
             Switch::Internal => action == WORK && workflow.is_none(),
             Switch::Disabled(disabled) => action == disabled,
             Switch::RunnerDisabled => [WORK, WIPE].contains(&action),
@@ -51,14 +55,27 @@ impl World<'_> {
                 Pack::of(action) == Some(Pack::Db) && caller.and_then(User::pack) == Some(Pack::Ops)
             }
             Switch::Dismissed(user) => caller == Some(*user),
-            Switch::SecondEdition(_) | Switch::Renamed | Switch::PolicyDisabled(_) | Switch::TeamRenamed => false,
+            Switch::TeamDeleted(pack) => {
+                [Pack::of(action), caller.and_then(User::pack), workflow.and_then(Work::pack)].contains(&Some(*pack))
+            }
+            Switch::UsesWithdrawn => {
+                (action == PING && caller == Some(User::OpsTeam))
+                    || (action == WORK && self.scenario.choices == Some(Choices::Action))
+            }
+            Switch::Demoted
+            | Switch::SecondEdition(_)
+            | Switch::Renamed
+            | Switch::PolicyDisabled(_)
+            | Switch::TeamRenamed => false,
         })
     }
 
     pub fn refusals_of<'s>(&'s self, setup: &'s Setup, work: &'s Work) -> impl Iterator<Item = &'s Switch> {
-        let workflow = self.parent(work);
-        let caller = workflow.map_or(Some(work.requester), |workflow| workflow.author);
-        self.refusals(setup, &work.action, work.host(), caller, workflow)
+        self.refusals(setup, &work.action, work.host(), self.caller_of(work), self.parent(work))
+    }
+
+    pub fn caller_of(&self, work: &Work) -> Option<User> {
+        self.parent(work).map_or(Some(work.requester), |workflow| workflow.author)
     }
 
     /// Returns `true` if a change may have ended the execution before its start.

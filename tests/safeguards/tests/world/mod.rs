@@ -91,7 +91,7 @@ impl<'a> World<'a> {
     }
 
     pub fn may_write(&self, user: User) -> bool {
-        user.may_write() && !self.setup().has(&Switch::Dismissed(user))
+        user.may_write(self.setup())
     }
 
     pub fn may_mute(&self, user: User) -> bool {
@@ -133,18 +133,35 @@ impl<'a> World<'a> {
 
     /// Returns `true` if the user is only a caller of the team to whose run the execution belongs.
     pub fn is_guest(&self, user: User, work: &Work) -> bool {
+        self.has_team(Pack::Db) && self.is_caller(user, work)
+    }
+
+    /// Like [`Self::is_guest`], but also while that team is deleted.
+    pub fn is_caller(&self, user: User, work: &Work) -> bool {
         self.scenario.teams && user.pack() == Some(Pack::Ops) && self.run_of_db(work).is_some()
+    }
+
+    pub fn has_team(&self, pack: Pack) -> bool {
+        self.scenario.teams && !self.setup().has(&Switch::TeamDeleted(pack))
+    }
+
+    /// Returns `true` if a pack's team was missing at some time since the first request of the outermost workflow.
+    pub fn has_lost_team(&self, work: &Work, pack: Pack) -> bool {
+        self.setups_of(work).any(|setup| setup.has(&Switch::TeamDeleted(pack)))
     }
 
     /// Returns `true` if a forced cancellation reaches the execution. That of a caller stops at another team's run.
     pub fn is_forced(&self, work: &Work) -> bool {
-        self.upwards(work).flat_map(|above| &above.forced_by).any(|user| !self.is_guest(*user, work))
+        self.upwards(work).flat_map(|above| &above.forced_by).any(|user| !self.is_caller(*user, work))
     }
 
     /// Like [`Self::is_forced`], but forcing a nested workflow may also force those around it, within the user's rights.
     pub fn may_be_forced(&self, work: &Work) -> bool {
         let mut users = self.downwards(self.root(work)).flat_map(|other| &other.forced_by);
-        users.any(|user| !self.is_guest(*user, work) && (*user != User::Outsider || self.run_of_db(work).is_some()))
+        let is_open = self.has_lost_team(work, Pack::Db);
+        users.any(|user| {
+            (is_open || !self.is_caller(*user, work)) && (*user != User::Outsider || self.run_of_db(work).is_some())
+        })
     }
 
     pub fn is_in_cleanup(&self, work: &Work) -> bool {

@@ -43,6 +43,7 @@ impl World<'_> {
         work.is_unread = true;
         if !work.has_started && work.log.iter().any(|change| change.status == Status::Running) {
             work.has_started = true;
+            work.start_setup = Some(self.setups.len() - 1);
             changes.push(Change::Started);
         }
         changes.extend(work.status.is_completed().then_some(Change::Completed));
@@ -57,7 +58,7 @@ impl World<'_> {
         let drafter = self.drafts.get(&(work.action.clone(), work.target.clone()));
         match work.continues().and_then(|id| self.find(id)) {
             Some(original) => original.author,
-            None if self.scenario.teams => work.pack().map(Pack::team),
+            None if self.scenario.teams => work.pack().filter(|pack| self.has_team(*pack)).map(Pack::team),
             None => {
                 // Inside a workflow, it may have the files of any revision since the first request.
                 let author = self.setup().authors.get(&work.action);
@@ -74,6 +75,7 @@ impl World<'_> {
             stored: execution.clone(),
             action: execution.action.replace(RENAMED_WORK, WORK),
             setup: self.setups.len() - 1,
+            start_setup: None,
             index,
             label: format!("#{}", self.all().filter(|work| work.parent.is_none()).count()),
             requester: serde_json::from_value(json!(execution.user())).context("an execution has no known user")?,
@@ -143,6 +145,7 @@ impl World<'_> {
                 "ran as a later task of a cleanup",
                 self.task_of(work).is_some_and(|task| task.cleanup.is_some() && !task.after.is_empty()),
             ),
+            ("ran after the deletion of its team", work.pack().is_some_and(|pack| self.has_lost_team(work, pack))),
             ("ran nested", work.depth > 1),
             ("ran in Mistral", server.mistral.is_present()),
             ("ran in a chain", server.chain.is_present()),

@@ -17,6 +17,8 @@ pub struct Work {
     pub action: String,
     /// Position of the setup under which it was requested.
     pub setup: usize,
+    /// Likewise for its start.
+    pub start_setup: Option<usize>,
     /// Position in the order of requests.
     pub index: usize,
     /// The same in each replay, unlike the id: `#2/b[1]` is the second item of a task of the third top-level execution.
