@@ -66,7 +66,7 @@ it.each([1440, 320])("opens a page's section and searches, at a width of %i", as
   await result.waitFor();
   await picture(page, `manual-search-${width}`);
   await result.click();
-  await page.getByRole("heading", { name: "LDAP", exact: true }).waitFor();
+  await page.locator("h2:target", { hasText: "LDAP" }).waitFor();
   await picture(page, `manual-result-${width}`);
   expect(faults).toEqual([]);
   await context.close();
