@@ -31,7 +31,8 @@ async fn answers_are_as_described() -> Result<()> {
         .arg(format!("{}/api/v1/openapi.json", api.base))
         .args(["--header", &format!("X-Auth-Token: {}", api.token)])
         .args(["--checks", CHECKS, "--phases", "examples,coverage,fuzzing", "--max-examples", "10", "--no-shrink"])
-        .args(["--exclude-path-regex", LEFT_OUT, "--seed", &seed, "--workers", "2", "--warnings", "off"])
+        // Workers are threads, in which the parser of Python 3.11 sometimes raises a `SystemError`.
+        .args(["--exclude-path-regex", LEFT_OUT, "--seed", &seed, "--workers", "1", "--warnings", "off"])
         .args(["--max-time", &variable("SQUALL_TEST_FUZZ_SECONDS", "60"), "--request-timeout", "60", "--no-color"])
         .args(["--suppress-health-check", "all"])
         .current_dir(dir.path())
