@@ -4,14 +4,14 @@ use crate::args::{self, flag, option};
 use crate::command::Command;
 use crate::resources::{Resource, find};
 use crate::{
-    actions, aliases, api_keys, apply, executions, inquiries, keys, packs, pools, resource_commands, rules, run_action,
-    sensors, service_registry, session, teams, trace, triggers, webhooks, workflows,
+    actions, aliases, api_keys, apply, executions, inquiries, keys, outbox, packs, pools, resource_commands, routes,
+    rules, run_action, schedules, sensors, service_registry, session, teams, trace, triggers, webhooks, workflows,
 };
 
 /// The commands of the first level, in the order in which help lists them.
 const NAMES: &str = "run action action-alias auth login logout whoami apikey audit execution inquiry key pack policy \
-                     policy-type rule webhook timer runner sensor trace trigger trigger-instance rule-enforcement \
-                     workflow service-registry role role-assignment team pool apply";
+                     policy-type rule route webhook timer schedule runner sensor trace trigger trigger-instance rule-enforcement \
+                     workflow service-registry role role-assignment team pool outbox apply";
 
 /// Returns a command of the first level. Only this one is created, because creating all of them would slow each call
 /// down.
@@ -25,6 +25,8 @@ pub fn command(name: &str) -> Option<Command> {
         "whoami" => session::whoami_command(),
         "workflow" => Command::group("workflow", "Check workflow definitions", workflows::commands()),
         "team" => Command::group("team", "Manage teams", teams::commands()),
+        "outbox" => Command::group("outbox", "Manage messages that haven't arrived", outbox::commands()),
+        "schedule" => Command::group("schedule", "Show and run scheduled jobs", schedules::commands()),
         "pool" => Command::group("pool", "Show pools of nodes", pools::commands()),
         "service-registry" => Command::group("service-registry", "Show running services", service_registry::commands()),
         _ => resource_group(find(name)?),
@@ -41,6 +43,7 @@ fn resource_group(resource: &'static Resource) -> Command {
         "inquiry" => inquiries::commands(),
         "key" => keys::commands(),
         "pack" => packs::commands(),
+        "route" => routes::commands(),
         "rule" => rules::commands(),
         "sensor" => sensors::commands(),
         "trace" => trace::commands(),

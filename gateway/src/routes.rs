@@ -6,9 +6,9 @@ use http::Method;
 
 use crate::api::{
     actions, aliases, apikeys, apply, audit, callbacks, chat, cluster, configs, executions, file_schemas, files,
-    inquiries, keys, pack_setup, packs, policies, pools, purge, rbac, root, rule_enforcements, rule_trials, rules,
-    runner_types, secret_references, sensor_types, service_registry, teams, traces, trigger_instances, triggers,
-    upgrade_review, users, webhooks, workflow_tests, workflows,
+    inquiries, keys, outbox, pack_setup, packs, policies, pools, purge, rbac, root, routes, rule_enforcements,
+    rule_trials, rules, runner_types, secret_references, sensor_types, service_registry, teams, traces,
+    trigger_instances, triggers, upgrade_review, users, webhooks, workflow_tests, workflows,
 };
 use crate::auth::{session, sign_out, sso, tokens, user_sessions};
 use crate::http::Route;
@@ -36,6 +36,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         teams::routes,
         service_registry::routes,
         cluster::routes,
+        outbox::routes,
         pools::routes,
         audit::routes,
         purge::routes,
@@ -56,6 +57,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         triggers::routes,
         trigger_instances::routes,
         webhooks::routes,
+        routes::routes,
         executions::routes,
         files::routes,
         traces::routes,

@@ -19,6 +19,7 @@ pub mod live_output;
 pub mod local_shell;
 pub mod mistral_api;
 pub mod noop;
+mod notify;
 pub mod pack_management;
 mod pinned_revision;
 mod playbook;

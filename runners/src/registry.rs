@@ -4,12 +4,13 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use model::execution::remote_work::PLAYBOOK_ACTION;
+use model::route::NOTIFY_ACTION;
 use serde_json::Value;
 
 use crate::runner::Runner;
 use crate::{
-    announcement, approval, chat_result, http_request, inquirer, local_shell, mistral_api, noop, pack_management,
-    playbook, python_script, remote, waits, winrm,
+    announcement, approval, chat_result, http_request, inquirer, local_shell, mistral_api, noop, notify,
+    pack_management, playbook, python_script, remote, waits, winrm,
 };
 
 /// Runners by the name of their runner type.
@@ -61,6 +62,7 @@ impl Default for Registry {
         let mut native: HashMap<_, _> =
             pack_management::ACTIONS.split(' ').map(|action| (action, packs.clone())).collect();
         native.insert(chat_result::ACTION, Arc::new(chat_result::ChatResult));
+        native.insert(NOTIFY_ACTION, Arc::new(notify::Notify));
         native.insert(PLAYBOOK_ACTION, Arc::new(playbook::Playbook));
         native.insert(remote::wait_for_ssh::ACTION, Arc::new(remote::wait_for_ssh::WaitForSsh));
         Self { runners: runners.collect(), native }

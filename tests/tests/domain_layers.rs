@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 /// Each folder may use those before it, and `services`, which holds the state of all.
-const LAYERS: [&str; 11] = [
+const LAYERS: [&str; 13] = [
     "storage",
     "cluster",
     "access",
@@ -11,6 +11,8 @@ const LAYERS: [&str; 11] = [
     "triggers",
     "datastore",
     "rendering",
+    "outbox",
+    "routes",
     "executions",
     "rules",
     "chat",

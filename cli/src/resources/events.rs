@@ -1,5 +1,6 @@
-//! Resources that turn events into executions.
+//! Resources that turn events into executions and messages.
 
+use api::routes::{GetRoute, ListRoutes, RouteListQuery};
 use api::rules::{CreateRule, DeleteRule, GetRule, ListRules, RuleListQuery, UpdateRule};
 use api::sensors::{GetSensorType, ListSensorTypes, SensorTypeListQuery, UpdateSensorType};
 use api::triggers::{
@@ -103,6 +104,25 @@ pub static WEBHOOK_SETTINGS: Resource = Resource {
         update: Some(|reference| UpdateWebhookSettings { reference }.into()),
         delete: Some(|reference, _| DeleteWebhookSettings { reference }.into()),
     },
+};
+
+pub static ROUTE: Resource = Resource {
+    name: "route",
+    title: "Route",
+    nouns: ["route", "routes"],
+    about: "Show and test the routes that send notifications",
+    id: "ref-or-id",
+    verbs: &[Verb::List, Verb::Get],
+    columns: &["ref", "destination", "events", "enabled", "waiting", "undelivered"],
+    order: &["id", "ref", "pack", "name", "description", "enabled", "destination", "events"],
+    exact: false,
+    listing: Listing {
+        options: &[OF_PACK],
+        ..Listing::new(|ListArguments { list, matches }| {
+            Ok(ListRoutes.query(&RouteListQuery { list, pack: matches.text("pack") }).into())
+        })
+    },
+    endpoints: Endpoints::new(|reference| GetRoute { reference }.into()),
 };
 
 pub static TIMER: Resource = Resource {

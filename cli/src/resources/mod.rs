@@ -27,6 +27,7 @@ pub static RESOURCES: &[&Resource] = &[
     &content::POLICY,
     &content::POLICY_TYPE,
     &events::RULE,
+    &events::ROUTE,
     &events::WEBHOOK,
     &events::TIMER,
     &content::RUNNER,

@@ -29,6 +29,7 @@ pub static ALIAS: LazyLock<Value> = LazyLock::new(|| load("alias"));
 pub static POLICY: LazyLock<Value> = LazyLock::new(|| load("policy"));
 pub static SENSOR: LazyLock<Value> = LazyLock::new(|| load("sensor"));
 pub static WEBHOOK_SETTINGS: LazyLock<Value> = LazyLock::new(|| load("webhook_settings"));
+pub static ROUTE: LazyLock<Value> = LazyLock::new(|| load("route"));
 pub static PACK: LazyLock<Value> = LazyLock::new(|| load("pack"));
 
 /// Declares request bodies that the handler validates like the file of a pack.

@@ -24,6 +24,7 @@ pub enum FileKind {
     Trigger,
     Alias,
     Webhook,
+    Route,
     ConfigSchema,
     /// A test of a workflow or of a rule.
     Test,
@@ -34,7 +35,7 @@ pub enum FileKind {
 }
 
 impl FileKind {
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::Pack,
         Self::Action,
         Self::Workflow,
@@ -44,6 +45,7 @@ impl FileKind {
         Self::Trigger,
         Self::Alias,
         Self::Webhook,
+        Self::Route,
         Self::ConfigSchema,
         Self::Test,
         Self::WorkflowTest,
@@ -62,6 +64,7 @@ impl FileKind {
             Self::Trigger => "trigger",
             Self::Alias => "alias",
             Self::Webhook => "webhook",
+            Self::Route => "route",
             Self::ConfigSchema => "config-schema",
             Self::Test => "test",
             Self::WorkflowTest => "workflow-test",

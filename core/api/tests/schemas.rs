@@ -1,7 +1,9 @@
 //! Schemas of definitions and of request bodies.
 
 use api::Payload;
-use api::definitions::{ACTION, ALIAS, PACK, POLICY, RULE, RuleDefinition, SENSOR, TRIGGER_TYPE, WEBHOOK_SETTINGS};
+use api::definitions::{
+    ACTION, ALIAS, PACK, POLICY, ROUTE, RULE, RuleDefinition, SENSOR, TRIGGER_TYPE, WEBHOOK_SETTINGS,
+};
 use api::schema::{of_request, to_dialect};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -40,7 +42,7 @@ fn bodies_are_converted_to_the_dialect() {
 
 #[test]
 fn schemas_can_be_read() {
-    for schema in [&ACTION, &TRIGGER_TYPE, &RULE, &ALIAS, &POLICY, &SENSOR, &WEBHOOK_SETTINGS, &PACK] {
+    for schema in [&ACTION, &TRIGGER_TYPE, &RULE, &ALIAS, &POLICY, &SENSOR, &WEBHOOK_SETTINGS, &ROUTE, &PACK] {
         assert!(schema["properties"].is_object());
     }
 }

@@ -14,8 +14,10 @@ pub mod cluster;
 pub mod execution;
 pub mod input;
 pub mod keyvalue;
+pub mod outbox;
 pub mod pack;
 pub mod resource;
+pub mod route;
 pub mod rule;
 pub mod schema;
 pub mod secrets;
@@ -28,7 +30,7 @@ pub use access::credentials::{ApiKey, Presence, ProviderAccess, Token, User};
 pub use access::principal::{OwnedPrincipal, Principal};
 pub use access::rbac::{GroupMapping, PermissionGrant, Role, RoleAssignment};
 pub use access::team::{NamePattern, Team, Teams};
-pub use chat::{CHAT_ROUTE, ChatMessage, SecondFactorUse};
+pub use chat::{CHAT_ROUTE, SecondFactorUse};
 pub use cluster::critical_task::{abort_on_panic, call_or_abort};
 pub use cluster::duty::{Duty, Lease, Session, sensor_fence};
 pub use cluster::garbage_clock::GarbageClock;
@@ -49,6 +51,7 @@ pub use execution::{
     Claim, Execution, ExternalWork, OutputChunk, OutputType, RunnerInfo, StatusChange, TriggeredBy, WorkflowRevisions,
 };
 pub use keyvalue::{KeyValue, Scope};
+pub use outbox::OutboxMessage;
 pub use pack::action::{Action, ActionAlias, RunnerType, Tag};
 pub use pack::apply::{AppliedManifest, ApplyRun};
 pub use pack::authorship::Authorship;
@@ -67,9 +70,11 @@ pub use resource::id::{Id, InvalidId};
 pub use resource::json::{Json, JsonMap};
 pub use resource::unparsed_json::UnparsedJson;
 pub use resource::{Collection, Key, KeyKind, Keys, Object, Resource, Versioned, has_text, texts};
+pub use route::Route;
 pub use rule::brake::{RuleBreaker, RuleMute, RuleSuspension};
 pub use rule::flow_control::FlowControl;
 pub use rule::key::RuleKey;
+pub use rule::schedule::ScheduleRecord;
 pub use rule::{EnforcedRule, EnforcementStatus, Invocation, Rule, RuleEnforcement};
 pub use secrets::former_secrets::FormerSecrets;
 pub use secrets::secret::Secret;
@@ -100,13 +105,13 @@ macro_rules! collections {
 
 collections! {
     RunnerType, Action, ActionAlias, TriggerType, Trigger, TriggerInstance, Rule, RuleEnforcement,
-    RuleKey, RuleMute, RuleBreaker, PackOverrides, ApplyRun, AppliedManifest,
+    RuleKey, RuleMute, RuleBreaker, ScheduleRecord, PackOverrides, ApplyRun, AppliedManifest,
     PackUpload, PackRemoval, ResourceOrigin, DroppedAction, FormerSecrets,
     Pack, PackDeployment, PackNodeStatus, PackRevision, ConfigSchema, Config, Policy, SensorType,
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, Team, KeyValue, WebhookSettings, WebhookDelivery,
-    WebhookRejections,
+    WebhookRejections, Route, route::incident::Incident,
     Execution, OutputChunk, Permit, execution::idempotency::IdempotencyRecord, ResourceSnapshot, trigger::timer::TimerCursor, GarbageClock,
-    SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, ChatMessage, SecondFactorUse, BulkOperation,
+    SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, OutboxMessage, SecondFactorUse, BulkOperation,
     execution::wait::KeptSignal, FileLink, StoredFile,
     RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool,
 }

@@ -12,15 +12,25 @@ pub enum Kind {
     PolicyType,
     Policy,
     Webhook,
+    Route,
     Config,
 }
 
 impl Kind {
     /// Kinds of resources that packs define, in the order of their registration.
-    pub(crate) const IN_PACKS: [Kind; 8] =
-        [Kind::Trigger, Kind::Sensor, Kind::Action, Kind::Rule, Kind::Alias, Kind::Policy, Kind::Webhook, Kind::Config];
+    pub(crate) const IN_PACKS: [Kind; 9] = [
+        Kind::Trigger,
+        Kind::Sensor,
+        Kind::Action,
+        Kind::Rule,
+        Kind::Alias,
+        Kind::Policy,
+        Kind::Webhook,
+        Kind::Route,
+        Kind::Config,
+    ];
 
-    const ALL: [(Kind, &'static str, &'static str); 11] = [
+    const ALL: [(Kind, &'static str, &'static str); 12] = [
         (Kind::Runner, "runner", "runners"),
         (Kind::Action, "action", "actions"),
         (Kind::Trigger, "trigger", "triggers"),
@@ -31,6 +41,7 @@ impl Kind {
         (Kind::PolicyType, "policy_type", "policy_types"),
         (Kind::Policy, "policy", "policies"),
         (Kind::Webhook, "webhook", "webhooks"),
+        (Kind::Route, "route", "routes"),
         (Kind::Config, "config", "configs"),
     ];
 

@@ -10,9 +10,10 @@ use std::time::Duration;
 use domain::executions::record::unfinished;
 use model::execution::idempotency::IdempotencyRecord;
 use model::execution::wait::KeptSignal;
+use model::route::incident::Incident;
 use model::trigger::webhook::{WebhookDelivery, WebhookRejections};
 use model::{
-    AuditEntry, BulkOperation, ChatMessage, Collection, ConfigDuration, Execution, Id, Key, KeyValue, Keys,
+    AuditEntry, BulkOperation, Collection, ConfigDuration, Execution, Id, Key, KeyValue, Keys, OutboxMessage,
     OutputChunk, RecoveryAttempt, Resource, RuleEnforcement, RuleMute, RunnerLease, Timestamp, Token, TriggerInstance,
 };
 use store::{Batch, Condition, Document, Order, Query, StoreError, Write, WriteOutcome};
@@ -23,8 +24,10 @@ use super::{CollectError, Collector, Result};
 use crate::queue::pause;
 use crate::settings::GarbageSettings;
 
-/// Time for which messages to the chat are kept. The outbox gives up those that it can't send for half of it.
-pub(super) const CHAT_MESSAGE_RETENTION: ConfigDuration = ConfigDuration::days(2);
+/// Time for which the outbox keeps messages. It gives up those that it can't send for half of it.
+pub(super) const MESSAGE_RETENTION: ConfigDuration = ConfigDuration::days(2);
+/// Time for which undelivered messages are reported, and can be retried.
+pub(super) const FAILED_MESSAGE_RETENTION: ConfigDuration = ConfigDuration::days(7);
 /// Time for which records of attempts that never ended, and leases of runners, are kept. Recovery needs them for minutes.
 pub(super) const RECOVERY_RETENTION: ConfigDuration = ConfigDuration::days(1);
 /// Time for which mutes are kept after their end, for dry runs.
@@ -60,11 +63,13 @@ pub(super) const RULE_MUTES: Kind = Kind::new::<RuleMute>("until");
 pub(super) const TOKENS: Kind = Kind::new::<Token>("expiry");
 pub(super) const AUDIT_ENTRIES: Kind = Kind::new::<AuditEntry>("timestamp");
 /// Some messages to the chat may still wait, if the chat was turned off.
-pub(super) const CHAT_MESSAGES: Kind = Kind::new::<ChatMessage>("created_at");
+pub(super) const MESSAGES: Kind = Kind::new::<OutboxMessage>("created_at");
+pub(super) const FAILED_MESSAGES: Kind = Kind::new::<OutboxMessage>("failed_at");
 pub(super) const BULK_OPERATIONS: Kind = Kind::new::<BulkOperation>("created_at");
 pub(super) const RECOVERY_ATTEMPTS: Kind = Kind::new::<RecoveryAttempt>("started_at");
 pub(super) const RUNNER_LEASES: Kind = Kind::new::<RunnerLease>("at");
 const NAMED_REQUESTS: Kind = Kind::new::<IdempotencyRecord>("expires_at");
+const INCIDENTS: Kind = Kind::new::<Incident>("expires_at");
 const SIGNALS: Kind = Kind::new::<KeptSignal>("expires_at");
 const WEBHOOK_DELIVERIES: Kind = Kind::new::<WebhookDelivery>("expires_at");
 const WEBHOOK_REJECTIONS: Kind = Kind::new::<WebhookRejections>("expires_at");
@@ -101,6 +106,9 @@ impl Collector {
             // The others haven't ended.
             query = query.and(Condition::Absent("check_at"));
         }
+        if (collection, field) == (MESSAGES.collection, MESSAGES.field) {
+            query = query.and(Condition::Absent(FAILED_MESSAGES.field));
+        }
         let needed = if collection == TRIGGER_INSTANCES.collection {
             unfinished::awaited_events(&self.services, than).await?
         } else {
@@ -129,10 +137,11 @@ impl Collector {
         Ok(keys.into_iter().find_map(|(field, time)| (field == kind.field).then_some(time)))
     }
 
-    /// Deletes expired signals, idempotency records, and those of deliveries to webhooks.
+    /// Deletes expired signals, incidents, idempotency records, and those of deliveries to webhooks.
     pub(super) async fn named_requests(&self) -> Result<u64> {
         let now = self.services.now();
         Ok(self.delete_by_age(NAMED_REQUESTS, now).await?
+            + self.delete_by_age(INCIDENTS, now).await?
             + self.delete_by_age(SIGNALS, now).await?
             + self.delete_by_age(WEBHOOK_DELIVERIES, now).await?
             + self.delete_by_age(WEBHOOK_REJECTIONS, now).await?)

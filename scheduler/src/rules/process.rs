@@ -13,8 +13,9 @@ use model::{EnforcementStatus, InstanceStatus, RuleEnforcement, TriggerInstance,
 use store::{Batch, StoreError, StoreExt};
 
 use super::RulesEngine;
-use super::enforce::{Cause, Enforced, enforce};
+use super::enforce::{Cause, Enforced, enforce, is_of_match};
 use super::flow::{self, Target};
+use super::reports::Reports;
 use super::select::{Match, select};
 use crate::Result;
 
@@ -46,6 +47,7 @@ pub(super) async fn process(engine: &RulesEngine, instance: Arc<Versioned<Trigge
 /// With `apart`, each execution is stored in a commit of its own, because together they are too large.
 async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>>, apart: bool) -> Result<()> {
     let services = &engine.services;
+    domain::routes::on_event(services, instance).await?;
     let Some(rules) = engine.rules.get(services, &instance.trigger).await? else {
         return end(services, instance, InstanceStatus::Processed, Vec::new(), Vec::new()).await;
     };
@@ -83,7 +85,7 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
         let enforced =
             enforce(services, &rules, rule, cause, execution_request(services, &rule.rule, instance)).await?;
         if apart {
-            records.extend(store_individually(services, enforced).await?);
+            records.extend(store_individually(services, instance, enforced).await?);
             before.refund();
             continue;
         }
@@ -94,7 +96,8 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
         if executions.len() >= engine.settings.executions_per_commit.max(1) || bytes > MAX_PREPARED_BYTES {
             // An instance with this many matches takes several commits. All ids are derived, so after a crash between
             // them the first ones are found and not repeated.
-            commit(services, Batch::new(), std::mem::take(&mut records), std::mem::take(&mut executions)).await?;
+            commit(services, instance, Batch::new(), std::mem::take(&mut records), std::mem::take(&mut executions))
+                .await?;
             before.refund();
         }
     }
@@ -103,8 +106,12 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
 
 /// Stores an execution with its enforcement. If even these are too large, there is no execution, and the returned
 /// enforcement, which the caller has to store, says why.
-async fn store_individually(services: &Services, (record, execution): Enforced) -> Result<Option<RuleEnforcement>> {
-    match commit(services, Batch::new(), vec![record.clone()], execution.into_iter().collect()).await {
+async fn store_individually(
+    services: &Services,
+    instance: &TriggerInstance,
+    (record, execution): Enforced,
+) -> Result<Option<RuleEnforcement>> {
+    match commit(services, instance, Batch::new(), vec![record.clone()], execution.into_iter().collect()).await {
         Ok(()) => Ok(None),
         Err(DomainError::Store(error @ StoreError::TooLarge { .. })) => {
             tracing::warn!(rule = record.rule.reference, %error, "the execution can't be stored");
@@ -130,7 +137,7 @@ async fn end(
     let ended = with_status(instance, status);
     let mut batch = Batch::new();
     batch.update(&ended);
-    commit(services, batch, records, executions).await?;
+    commit(services, instance, batch, records, executions).await?;
     observe(services, &ended);
     Ok(())
 }
@@ -150,6 +157,7 @@ fn observe(services: &Services, ended: &Versioned<TriggerInstance>) {
 
 async fn commit(
     services: &Services,
+    instance: &TriggerInstance,
     mut batch: Batch,
     records: Vec<RuleEnforcement>,
     executions: Vec<AdmittedExecution>,
@@ -157,5 +165,12 @@ async fn commit(
     for record in &records {
         batch.insert_or_ignore(record);
     }
-    submit(services, executions, batch).await.map(drop)
+    let mut reports = Reports::default();
+    let failed =
+        records.iter().filter(|record| record.failure_reason.is_some() && is_of_match(record, instance)).collect();
+    reports.add_failures(services, failed, &executions).await?;
+    reports.insert_into(&mut batch);
+    submit(services, executions, batch).await?;
+    reports.enqueue(services).await;
+    Ok(())
 }

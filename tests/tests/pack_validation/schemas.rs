@@ -9,7 +9,7 @@ use e2e::{binary, repo};
 use super::{bundled_packs, fails_on_purpose, run, unpack};
 
 /// Each kind with its files in a pack, and a document that its schema must reject.
-const KINDS: [(&str, &[&str], &str); 12] = [
+const KINDS: [(&str, &[&str], &str); 13] = [
     ("pack", &["pack.yaml"], "{name: a, description: a, author: a, version: one}"),
     ("config-schema", &["config.schema.yaml"], "{a: {secrte: true}}"),
     ("action", &["actions"], "{name: a, runner_type: noop, parameters: {a: {items: {type: text}}}}"),
@@ -20,6 +20,7 @@ const KINDS: [(&str, &[&str], &str); 12] = [
     ("trigger", &["triggers"], "{name: a, payload: {}}"),
     ("alias", &["aliases"], "{name: a}"),
     ("webhook", &["webhooks"], "{name: a, url: a, sender: nobody, secret_keys: [a]}"),
+    ("route", &["routes"], "{name: a, chat: {channel: a}, events: [faild]}"),
     ("test", &["tests/workflows", "tests/rules"], "{workflow: a, expected_task_sequence: [], input: {}}"),
     ("squall", &["squall.yaml"], "{packs: [{sorce: a}]}"),
 ];

@@ -61,10 +61,12 @@ fn pack() -> Value {
             "parameters": {"threshold": 9},
         },
         "webhooks/run.yaml": {"name": "run", "description": MARKER, "url": "zebra/signed", "sender": "github", "secret_keys": ["zebra.run"]},
+        "routes/run.yaml": {"name": "run", "description": MARKER, "webhook": {"url": "{{ config_context.unset }}"}},
         "sensors/run.yaml": {
             "class_name": "run", "description": MARKER, "entry_point": "run.py", "enabled": false,
             "trigger_types": [{"name": "run", "description": MARKER}],
         },
+        "routes/broken.yaml": {"name": "broken", "webhook": {"url": "{{ config_context.text }}"}, "events": ["approval"]},
         "sensors/run.py": "",
     })
 }
@@ -91,16 +93,18 @@ async fn populate(Teams { zoe, admin, .. }: &Teams) -> Result<Names> {
         ("/inquiries", one(&approval)),
         ("/callbacks", one(&approval)),
         ("/apply", vec![plan]),
+        ("/schedules", one("zebra.timer")),
         ("/users", one("zoe")),
         ("/tokens", one(&zoe.token)),
         ("/webhooks/", one("zebra%2Fhook")),
         ("/webhookrejections", one("zebra/signed")),
         ("/audit", vec![first_id(admin, "/audit").await]),
     ];
-    for list in ["/apikeys", "/rulemutes", "/ruleenforcements", "/traces", "/triggerinstances", "/timers"] {
+    for list in ["/apikeys", "/outbox", "/rulemutes", "/ruleenforcements", "/traces", "/triggerinstances", "/timers"] {
         names.push((list, vec![first_id(zoe, list).await]));
     }
-    let with_ref = "/actions /actionalias /keys /policies /rules /sensortypes /triggers /triggertypes /webhooksettings";
+    let with_ref =
+        "/actions /actionalias /keys /policies /routes /rules /sensortypes /triggers /triggertypes /webhooksettings";
     names.extend(with_ref.split(' ').map(|prefix| (prefix, one("zebra.run"))));
     let with_name =
         "/packs /config /teams /pools /rbac /cluster /service_registry /schemas /policytypes /runnertypes /ruletypes";
@@ -162,7 +166,7 @@ fn paths(pattern: &str, names: &Names) -> Result<Vec<String>> {
 /// Returns the state of `zebra`, as its maintainer sees it.
 async fn state(zoe: &Api) -> Result<Vec<Value>> {
     let mut lists = Vec::new();
-    for list in "actions actionalias apikeys configs executions inquiries keys packs policies rulemutes rules sensortypes webhooksettings".split(' ') {
+    for list in "actions actionalias apikeys configs executions inquiries keys packs policies routes rulemutes rules sensortypes webhooksettings".split(' ') {
         lists.push(zoe.get(&format!("/v1/{list}")).await?);
         ensure!(json!(lists.last()).to_string().contains(MARKER), "the team doesn't see its own {list}");
     }

@@ -5,6 +5,8 @@ mod deployment;
 mod every_route;
 mod guidance;
 mod nested_runs;
+mod notifications;
+mod schedules;
 
 use std::time::Duration;
 

@@ -23,6 +23,7 @@ pub enum Destination {
     Page,
     Csv,
     Playbook,
+    Notification,
 }
 
 impl Destination {
@@ -56,6 +57,7 @@ impl Destination {
             Self::HttpQuery | Self::HttpBody => "http",
             Self::Page | Self::Csv => "table",
             Self::Playbook => "playbook",
+            Self::Notification => "notification",
         }
     }
 
@@ -120,6 +122,23 @@ impl Destination {
                     json!({"fields": fields}),
                 )
             }
+            Self::Notification => {
+                let webhook = json!({"url": lab.receiver.url(&trip.pack, self.step())});
+                pack.add_file("routes/hook.yaml", json!({"name": "hook", "webhook": webhook}));
+                let input =
+                    json!({"route": format!("{}.hook", trip.pack), "subject": "Values", "text": "<% ctx(text) %>"});
+                let tasks = json!({"send": {"action": "core.notify", "input": input}});
+                pack.add_file(
+                    "actions/workflows/send.yaml",
+                    json!({"version": 1.0, "input": ["text"], "tasks": tasks}),
+                );
+                let schemas = json!({"text": {"type": "string"}});
+                let text: String = names().map(|name| trip.template(name) + SEPARATOR).collect();
+                (
+                    json!({"runner_type": "orquesta", "entry_point": "workflows/send.yaml", "parameters": schemas}),
+                    json!({"text": text}),
+                )
+            }
             Self::Page | Self::Csv => {
                 let workflow = json!({
                     "version": 1.0, "input": ["rows"], "tasks": {"nothing": {"action": "core.noop"}},
@@ -161,6 +180,10 @@ impl Destination {
                 let log = to_text(&result["output"]["log"]);
                 let printed = log.lines().find_map(|line| line.strip_prefix("fields=")).context("no fields")?;
                 read_fields(trip, &serde_json::from_str(printed)?)
+            }
+            Self::Notification => {
+                let message: Value = serde_json::from_str(&lab.receiver.wait_for(&trip.pack, self.step()).await.body)?;
+                Ok(to_text(&message["text"]).split_terminator(SEPARATOR).map(Value::from).collect())
             }
             Self::Page => {
                 Ok(lab.browser.read_cells(id).await?.into_iter().skip(1).step_by(2).map(Value::from).collect())

@@ -46,9 +46,15 @@ fn plan_trips(random: &mut StdRng) -> Vec<Trip> {
             add(source, edition, destinations, values, Expectation::Unchanged);
         }
     }
-    // Ansible is slow to start, so it gets the values of one source.
+    // These destinations are slow, so they get the values of one source.
     let values = samples.iter().filter(|value| Source::Webhook.can_send(value)).cloned().collect();
-    add(Source::Webhook, Edition::Second, &[Destination::Playbook], values, Expectation::Unchanged);
+    add(
+        Source::Webhook,
+        Edition::Second,
+        &[Destination::Playbook, Destination::Notification],
+        values,
+        Expectation::Unchanged,
+    );
     for conversion in CONVERSIONS {
         let ((source, edition, destination), (sent, arrived)) = (conversion.example_route(), conversion.example);
         add(source, edition, &[destination], vec![sent.into()], Expectation::Converted(arrived));

@@ -28,7 +28,7 @@ pub struct PackRegistrationInput {
     #[schemars(extend("items" = {"type": "string", "enum": [
         "all", "runner", "action", "actions", "trigger", "triggers", "sensor", "sensors", "rule", "rules", "rule_type",
         "rule_types", "alias", "aliases", "policy_type", "policy_types", "policy", "policies", "config", "configs",
-        "webhook", "webhooks",
+        "webhook", "webhooks", "route", "routes",
     ]}))]
     pub types: Option<Vec<String>>,
     /// Names of packs; all by default.
@@ -72,6 +72,8 @@ pub struct RegisteredCounts {
     pub configs: Option<usize>,
     /// Settings of webhooks; absent if there are none.
     pub webhooks: Option<usize>,
+    /// Absent if there are none.
+    pub routes: Option<usize>,
 }
 
 #[skip_serializing_none]

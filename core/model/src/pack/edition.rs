@@ -52,6 +52,7 @@ impl Edition {
             masks_http_credentials: is_second,
             reuses_connections: is_second,
             renews_inquiries: is_second,
+            rejects_invalid_routes: is_second,
         }
     }
 }
@@ -77,6 +78,8 @@ pub struct PackBehavior {
     pub reuses_connections: bool,
     /// The response to an inquiry covers the following tasks as an approval does.
     pub renews_inquiries: bool,
+    /// Each YAML file in `routes/` must be a route. Otherwise the folder may hold anything.
+    pub rejects_invalid_routes: bool,
 }
 
 impl PackBehavior {

@@ -67,6 +67,7 @@ named_enum! {
         Alias = "alias",
         Policy = "policy",
         Webhook = "webhook",
+        Route = "route",
     }
 }
 

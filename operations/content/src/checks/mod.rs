@@ -5,6 +5,7 @@
 pub mod file_parameters;
 mod pack;
 mod resources;
+mod routes;
 pub mod runner_names;
 mod secret_references;
 pub(crate) mod suggest;
@@ -15,6 +16,7 @@ pub(crate) use pack::complete_config;
 pub use pack::{config_values, pack};
 pub(crate) use resources::convert_policy_durations;
 pub use resources::{action, alias, policy, rule, sensor, trigger_type};
+pub use routes::route;
 pub use team_limits::TeamLimits;
 pub use webhooks::webhook_settings;
 

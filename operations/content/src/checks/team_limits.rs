@@ -6,10 +6,12 @@ use domain::Result;
 use domain::rules::RuleInput;
 use domain::secrets::external_secrets::reference;
 use domain::triggers::ownership::lacks_use;
-use model::{ActionAlias, Policy, PoolName, Team, Teams, Trigger, WebhookSettings};
+use model::route::{CHAT_ACTION, is_inline_certificate};
+use model::{ActionAlias, Policy, PoolName, Route, Team, Teams, Trigger, WebhookSettings};
 use serde_json::Value;
 
 use super::invalid;
+use super::routes::is_literal;
 
 #[derive(Debug)]
 pub struct TeamLimits<'a> {
@@ -86,6 +88,19 @@ impl<'a> TeamLimits<'a> {
     pub fn check_webhook(&self, settings: &WebhookSettings) -> Result<()> {
         self.check_url(&settings.url)?;
         settings.secret_keys.iter().filter(|key| !reference::occurs_in(key)).try_for_each(|key| self.check_key(key))
+    }
+
+    /// Patterns pass, because each event is checked against the team.
+    pub fn check_route(&self, route: &Route) -> Result<()> {
+        if let Some(pack) =
+            route.packs.iter().find(|pack| pack.prefix().is_none() && !self.team.has_pack(pack.as_str()))
+        {
+            return self.refuse(&format!("receive the events of the pack \"{pack}\", which isn't among its `packs`"));
+        }
+        if route.ca_cert().is_some_and(|text| is_literal(text) && !is_inline_certificate(text)) {
+            return self.refuse("read the node's files. Put the certificate itself in `ca_cert`");
+        }
+        if route.chat.is_some() { self.check_action(CHAT_ACTION) } else { Ok(()) }
     }
 
     pub fn check_key(&self, key: &str) -> Result<()> {

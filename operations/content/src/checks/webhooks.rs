@@ -61,6 +61,6 @@ fn hmac_problem(options: &SignatureOptions) -> Option<&'static str> {
         .then_some("needs both timestamp_header and {timestamp} in signed_text, or neither")
 }
 
-fn invalid(field: &str, problem: &str) -> DomainError {
+pub(super) fn invalid(field: &str, problem: &str) -> DomainError {
     DomainError::InvalidField { field: field.to_owned(), text: format!("\"{field}\" {problem}") }
 }

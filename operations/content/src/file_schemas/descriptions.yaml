@@ -55,6 +55,7 @@ rule:
   cancel_when: Criteria of events that cancel the key's executions.
   throttle: One of once_within, once_after, threshold with within, and missing_for. Write durations like 15m.
   max_rate: Rate of executions above which the rule is suspended.
+  expect: For a timer, the time within which the run of each tick must succeed. Write success_within like 30m.
   action.ref: Reference of the action to run.
   action.pool: Pool of nodes that runs the action. A name or a template.
   action.parameters: Parameters of the action. Templates read the event as trigger.
@@ -73,6 +74,16 @@ alias:
   action_ref: Reference of the action to run.
   formats: Chat commands, in which {{ name }} and {{ name=default }} stand for parameters.
   immutable_parameters: Parameters that a command can't change.
+route:
+  mail: Sends mail through an SMTP server.
+  mail.url: smtp://HOST:PORT for STARTTLS, or smtps://HOST:PORT for TLS.
+  mail.password: A template that reads a secret setting or key, or a secret reference.
+  webhook: Posts messages to a URL.
+  chat: Posts messages through Squall's chat bot.
+  events: Events that the route reports. Without any, it only serves core.notify.
+  packs: Packs to report on besides this one. A name may end in *.
+  actions: Refs of the only actions to report on. A ref may end in *.
+  remind_every: Minimum time between messages about a job that keeps failing. 4h by default.
 webhook:
   url: Path after /webhooks/, as in the rules that listen to it.
   sender: Service that signs the requests, or any if they log in.

@@ -34,6 +34,7 @@ pub fn schema(kind: FileKind) -> Value {
         FileKind::Trigger => in_pack(&definitions::TRIGGER_TYPE),
         FileKind::Alias => alias(),
         FileKind::Webhook => in_pack(&definitions::WEBHOOK_SETTINGS),
+        FileKind::Route => in_pack(&definitions::ROUTE),
         FileKind::ConfigSchema => {
             let (key, definitions) = parameter();
             json!({"type": "object", "additionalProperties": key, "definitions": definitions})
@@ -139,7 +140,7 @@ fn rule() -> Value {
             "required": ["type", "pattern"],
         });
     }
-    for section in ["throttle", "max_rate"] {
+    for section in ["throttle", "max_rate", "expect"] {
         schema["properties"][section]["additionalProperties"] = false.into();
     }
     schema

@@ -17,7 +17,8 @@ use crate::checks::suggest;
 /// The pack whose actions the node runs itself, without files.
 const BUILT_IN_PACK: &str = "packs";
 /// Such actions in other packs.
-const BUILT_IN_ACTIONS: [&str; 3] = ["chatops.format_execution_result", "core.playbook", "linux.wait_for_ssh"];
+const BUILT_IN_ACTIONS: [&str; 4] =
+    ["chatops.format_execution_result", "core.notify", "core.playbook", "linux.wait_for_ssh"];
 
 /// Returns the current name of the runner type in a file; empty if there is none.
 pub fn runner(file: &Metadata) -> &str {

@@ -23,6 +23,7 @@ mod policies;
 mod pools;
 mod python;
 mod report;
+mod routes;
 mod rules;
 mod secret_references;
 mod shell;
@@ -192,6 +193,7 @@ impl Run {
                 FileKind::Rule => rules::check(file, &known, &mut findings),
                 FileKind::Alias => aliases::check(file, &known, &mut findings),
                 FileKind::Policy => policies::check(file, &known, &mut findings),
+                FileKind::Route => routes::check(file, &known, &mut findings),
                 FileKind::Webhook => rules::check_webhook(file, &source, &mut findings),
                 FileKind::Sensor => {
                     let (place, variables) = (file.place.at("pool"), Some(pools::SENSOR_VARIABLES.to_vec()));

@@ -15,13 +15,13 @@ use super::files::PackFiles;
 use super::findings::{Findings, Place};
 use super::known::{PackInterface, Runners};
 use super::report::{Code, Severity};
-use super::{fields, secret_references};
+use super::{fields, routes, secret_references};
 use crate::checks::suggest;
 use crate::pack_dir::{PackDir, is_pack_ref, read_object};
 use crate::{Kind, checks, file_schemas};
 
 /// The folders with metadata files.
-pub const FOLDERS: [(FileKind, &str); 7] = [
+pub const FOLDERS: [(FileKind, &str); 8] = [
     (FileKind::Trigger, "triggers"),
     (FileKind::Sensor, "sensors"),
     (FileKind::Action, "actions"),
@@ -29,6 +29,7 @@ pub const FOLDERS: [(FileKind, &str); 7] = [
     (FileKind::Alias, "aliases"),
     (FileKind::Policy, "policies"),
     (FileKind::Webhook, "webhooks"),
+    (FileKind::Route, "routes"),
 ];
 
 /// A metadata file. Its content is a mapping, but may be invalid: references are checked in any case.
@@ -166,6 +167,9 @@ impl PackSource {
             findings.warning(Code::IgnoredFile, Place::file(&relative), message);
             return;
         }
+        if kind == FileKind::Route && routes::is_ignored(self, &relative, findings) {
+            return;
+        }
         let mut file = self.read_file(kind, &relative, findings);
         let is_valid = file.as_mut().is_some_and(|file| Budget::within(|| self.check(file, runners, findings)));
         if !is_valid {
@@ -218,6 +222,7 @@ impl PackSource {
             FileKind::Alias => drop(checks::alias(content, now)?),
             FileKind::Policy => drop(checks::policy(content, pack, now)?),
             FileKind::Webhook => drop(checks::webhook_settings(content, pack, now)?),
+            FileKind::Route => drop(checks::route(content, pack, now)?),
             _ => {}
         }
         self.interface.add_triggers(triggers);

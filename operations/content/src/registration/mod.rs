@@ -11,6 +11,7 @@ pub(crate) mod registration_plan;
 pub(crate) mod removal;
 mod request;
 pub mod resource_origins;
+mod route_files;
 pub(crate) mod switches;
 pub(crate) mod synced_file;
 pub mod unregister;

@@ -57,7 +57,8 @@ impl<'a> PackRegistration<'a> {
         // A draft or a revision has its own manifest.
         let is_in_place = settings.pack_dirs.iter().any(|packs| packs.join(&dir.name) == dir.path);
         let others = if is_in_place { settings.pack_dirs.clone() } else { Vec::new() };
-        let files = read(dir, settings.base_path.clone(), others, only.cloned()).await?;
+        let mut files = read(dir, settings.base_path.clone(), others, only.cloned()).await?;
+        super::route_files::ignore_others(services, &mut files).await?;
         // Not the cached ones: the change that is being registered may have stored others.
         let teams =
             if services.rbac.is_on() { auth::rbac::stored_teams(&*services.store).await? } else { Teams::default() };
@@ -301,6 +302,7 @@ impl<'a> PackRegistration<'a> {
             Kind::Alias => PackResource::Alias(checks::alias(&content, now)?.into()),
             Kind::Policy => PackResource::Policy(checks::policy(&content, pack, now)?.into()),
             Kind::Webhook => PackResource::Webhook(checks::webhook_settings(&content, pack, now)?.into()),
+            Kind::Route => PackResource::Route(checks::route(&content, pack, now)?.into()),
             Kind::Config | Kind::Runner | Kind::RuleType | Kind::PolicyType => return Ok(Vec::new()),
         };
         Ok(vec![resource])
@@ -351,6 +353,10 @@ impl<'a> PackRegistration<'a> {
                         domain::executions::wait::window::require_support(services, &policy).await?;
                     }
                     self.store(file, query.clone(), *policy, dry).await?;
+                }
+                PackResource::Route(route) => {
+                    services.require(Feature::ROUTES)?;
+                    self.store(file, query.clone(), *route, dry).await?;
                 }
                 PackResource::Webhook(settings) => {
                     self.check_url(&settings).await?;

@@ -5,7 +5,7 @@ use domain::rules::RuleInput;
 use domain::{Result, Services};
 use model::resource::to_object;
 use model::{
-    Action, ActionAlias, Id, Key, Object, PackResourceKind, Policy, Resource, Rule, SensorType, TriggerType,
+    Action, ActionAlias, Id, Key, Object, PackResourceKind, Policy, Resource, Route, Rule, SensorType, TriggerType,
     WebhookSettings,
 };
 use serde_json::{Value, json};
@@ -28,6 +28,7 @@ pub enum PackResource {
     Alias(Box<ActionAlias>),
     Policy(Box<Policy>),
     Webhook(Box<WebhookSettings>),
+    Route(Box<Route>),
 }
 
 /// Evaluates an expression with the document of a resource, whatever its kind is.
@@ -40,6 +41,7 @@ macro_rules! with_document {
             PackResource::Alias($document) => $value,
             PackResource::Policy($document) => $value,
             PackResource::Webhook($document) => $value,
+            PackResource::Route($document) => $value,
             PackResource::Rule(input) => {
                 let $document = &input.rule;
                 $value
@@ -58,6 +60,7 @@ impl PackResource {
             Self::Alias(_) => PackResourceKind::Alias,
             Self::Policy(_) => PackResourceKind::Policy,
             Self::Webhook(_) => PackResourceKind::Webhook,
+            Self::Route(_) => PackResourceKind::Route,
         }
     }
 
@@ -94,6 +97,7 @@ impl PackResource {
             Self::Alias(alias) => alias.enabled,
             Self::Policy(policy) => policy.enabled,
             Self::Webhook(settings) => settings.enabled,
+            Self::Route(route) => route.enabled,
         }
     }
 
@@ -106,6 +110,7 @@ impl PackResource {
             Self::Alias(alias) => alias.enabled = enabled,
             Self::Policy(policy) => policy.enabled = enabled,
             Self::Webhook(settings) => settings.enabled = enabled,
+            Self::Route(route) => route.enabled = enabled,
         }
     }
 
@@ -118,6 +123,7 @@ impl PackResource {
             Self::Alias(alias) => limits.check_alias(alias),
             Self::Policy(policy) => limits.check_policy(policy),
             Self::Webhook(settings) => limits.check_webhook(settings),
+            Self::Route(route) => limits.check_route(route),
         }
     }
 
@@ -165,6 +171,7 @@ impl PackResource {
         stored.extend(find(services, &query, Self::Alias).await?);
         stored.extend(find(services, &query, Self::Policy).await?);
         stored.extend(find(services, &query, Self::Webhook).await?);
+        stored.extend(find(services, &query, Self::Route).await?);
         Ok(stored)
     }
 }

@@ -48,8 +48,9 @@ impl RegistrationCounts {
             Kind::PolicyType => &mut counts.policy_types,
             Kind::Policy => &mut counts.policies,
             // Packs without webhooks get the same response as from StackStorm.
-            Kind::Webhook if by == 0 => return,
+            Kind::Webhook | Kind::Route if by == 0 => return,
             Kind::Webhook => &mut counts.webhooks,
+            Kind::Route => &mut counts.routes,
             Kind::Config => &mut counts.configs,
         };
         *count.get_or_insert(0) += by;

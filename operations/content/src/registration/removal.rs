@@ -5,7 +5,7 @@
 use domain::executions::wait::affected::Removal;
 use domain::{Result, Services};
 use model::{
-    Action, ActionAlias, ConfigSchema, Id, PackRemoval, Policy, SensorOutput, SensorType, Trigger, TriggerType,
+    Action, ActionAlias, ConfigSchema, Id, PackRemoval, Policy, Route, SensorOutput, SensorType, Trigger, TriggerType,
     WebhookSettings,
 };
 use store::Query;
@@ -24,6 +24,7 @@ pub async fn before(services: &Services, plan: &RegistrationPlan) -> Result<()> 
             PackResource::Alias(alias) => remove::<ActionAlias>(services, alias.id).await?,
             PackResource::Policy(policy) => remove::<Policy>(services, policy.id).await?,
             PackResource::Webhook(settings) => remove::<WebhookSettings>(services, settings.id).await?,
+            PackResource::Route(route) => remove::<Route>(services, route.id).await?,
             PackResource::Sensor(sensor) => remove::<SensorType>(services, sensor.id).await?,
             PackResource::Action(_) | PackResource::Rule(_) | PackResource::Trigger(_) => {}
         }

@@ -6,7 +6,7 @@ use domain::storage::conflict_retries::ConflictRetries;
 use domain::storage::transaction::Transaction;
 use domain::{DomainError, Result, Services, rules};
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, DroppedAction, Id, Pack, Policy, Resource, ResourceOrigin, Rule,
+    Action, ActionAlias, Config, ConfigSchema, DroppedAction, Id, Pack, Policy, Resource, ResourceOrigin, Route, Rule,
     SensorOutput, SensorType, Trigger, TriggerType, WebhookSettings,
 };
 use store::{Condition, Query, StoreExt};
@@ -46,6 +46,7 @@ pub(crate) async fn delete_resources(services: &Services, pack: &str) -> Result<
     for rule in services.store.find_all::<Rule>(&of_pack).await? {
         remove_rule(services, rule.id).await?;
     }
+    delete_all::<Route>(services, &of_pack).await?;
     delete_all::<WebhookSettings>(services, &of_pack).await?;
     delete_all::<TriggerType>(services, &of_pack).await?;
     delete_all::<Trigger>(services, &of_pack).await?;

@@ -23,7 +23,7 @@ macro_rules! upsert {
     )*};
 }
 upsert! { Pack {} Action {} ActionAlias {} Policy {} Config {} ConfigSchema {} PackDeployment {} PackNodeStatus {} }
-upsert! { WebhookSettings {} DroppedAction {} ResourceOrigin {} }
+upsert! { WebhookSettings {} Route {} DroppedAction {} ResourceOrigin {} }
 // A runner type that an operator has disabled stays disabled, and a sensor isn't restarted once more.
 upsert! { RunnerType { enabled } SensorType { restarted_at } }
 

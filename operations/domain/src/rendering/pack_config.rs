@@ -28,6 +28,25 @@ pub async fn pack_config_with(services: &Services, pack: &str, user: &str, secre
     render_config(Place { services, pack, user, authors: None, secrets, needs_all_secrets: true }).await
 }
 
+/// Like [`pack_config`] for the system user, with only some settings: a fault in another one has no effect. Also returns
+/// their secrets.
+pub(crate) async fn selected_config(
+    services: &Services,
+    pack: &str,
+    is_selected: &(dyn Fn(&str) -> bool + Sync),
+) -> Result<(Object, SecretTexts)> {
+    let mut keys = keys_with_references(services, pack).await?;
+    keys.retain(|name, _| is_selected(name));
+    let secrets =
+        &SecretValues::fetch(services, pack, references_in(keys.values())?).await.map_err(FetchError::from)?;
+    let at =
+        Place { services, pack, user: &services.settings.system_user, authors: None, secrets, needs_all_secrets: true };
+    let config = render_settings(at, is_selected).await?;
+    let mut texts = config_secrets(services, pack, &config).await?;
+    texts.extend(&secrets.texts());
+    Ok((config, texts))
+}
+
 /// Reads the external secrets that a pack's configuration refers to.
 pub async fn fetch_secrets(services: &Services, pack: &str) -> Result<SecretValues, FetchError> {
     Ok(SecretValues::fetch(services, pack, config_references(services, pack).await?).await?)
@@ -157,11 +176,17 @@ async fn stored_config(services: &Services, pack: &str) -> Result<Option<Arc<Con
 }
 
 async fn render_config(at: Place<'_>) -> Result<Object> {
+    render_settings(at, &|_| true).await
+}
+
+async fn render_settings(at: Place<'_>, is_selected: &(dyn Fn(&str) -> bool + Sync)) -> Result<Object> {
     let Place { services, pack, .. } = at;
     let config = stored_config(services, pack).await?;
     let schema = services.catalog.config_schema(pack).await?;
-    let attributes = schema.map(|schema| schema.attributes.clone()).unwrap_or_default();
-    let values = config.map(|config| config.values.clone()).unwrap_or_default();
+    let mut attributes = schema.map(|schema| schema.attributes.clone()).unwrap_or_default();
+    let mut values = config.map(|config| config.values.clone()).unwrap_or_default();
+    attributes.retain(|name, _| is_selected(name));
+    values.retain(|name, _| is_selected(name));
     let with_references = select_references(&values, &attributes);
     let mut rendered = Object::new();
     for (name, value) in values {

@@ -78,5 +78,8 @@ async fn usages(services: &Services) -> Result<Vec<Usage>> {
             add(&webhook.pack, format!("webhook {}", webhook.reference), references_in([&keys]));
         }
     }
+    for route in services.catalog.routes().await?.iter().filter(|route| route.enabled) {
+        add(&route.pack, format!("route {}", route.reference), references_in([&route.templates()]));
+    }
     Ok(found)
 }

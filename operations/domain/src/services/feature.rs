@@ -51,11 +51,16 @@ impl Feature {
     pub const APPROVAL_BASELINES: Self = Self { name: "Asking again after a change", since: 9 };
     pub const SHARED_WINDOWS: Self =
         Self { name: "Several windows for an action, and windows for a pattern", since: 9 };
+    pub const ROUTES: Self = Self { name: "Routes and core.notify", since: 9 };
     pub const PLAYBOOKS: Self = Self { name: "core.playbook", since: 9 };
     pub const HOST_FORMAT: Self = Self { name: "format: host", since: 9 };
     pub const REMOTE_FILES: Self = Self { name: "File parameters of remote actions", since: 9 };
     pub const REMOTE_STOPS: Self = Self { name: "Stopping the remote commands of a lost node", since: 9 };
     pub const SECOND_EDITION: Self = Self { name: "Edition 2", since: 9 };
+    pub const EXTRA_TICKS: Self = Self { name: "Running a scheduled job now", since: 9 };
     pub const NESTED_ALERTS: Self = Self { name: "The failure trigger for nested runs", since: 9 };
+    pub const EXPECTATIONS: Self = Self { name: "The field expect of rules", since: 9 };
+    pub const RULE_REPORTS: Self = Self { name: "The triggers core.st2.rule.failed and core.st2.rule.late", since: 9 };
+    pub const REMINDERS: Self = Self { name: "Reminders of approvals", since: 9 };
     pub const LONG_CRONTAB_STEPS: Self = Self { name: "A crontab step that exceeds its range", since: 9 };
 }

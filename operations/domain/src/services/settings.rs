@@ -95,3 +95,10 @@ impl Default for Settings {
         }
     }
 }
+
+impl Settings {
+    /// Returns the link to an execution's page.
+    pub fn execution_url(&self, execution: model::Id) -> String {
+        format!("{}/#/history/{execution}/general", self.webui_base_url)
+    }
+}

@@ -57,10 +57,14 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         }
         name if name == model::RuleMute::COLLECTION.name => json!({"rule": "a.b", "reason": "r", "until": time}),
         name if name == model::RuleBreaker::COLLECTION.name => json!({"buckets": [[time, 1]]}),
+        name if name == model::ScheduleRecord::COLLECTION.name => {
+            json!({"ticks": [{"at": time, "outcome": "missed"}], "changed_at": time, "check_at": time})
+        }
         name if name == model::AuditEntry::COLLECTION.name => json!({"status": 200}),
         name if name == model::WebhookSettings::COLLECTION.name => {
             json!({"url": fields["name"], "sender": "github", "secret_keys": [fields["key"]]})
         }
+        name if name == model::route::incident::Incident::COLLECTION.name => json!({"counted_since": time}),
         name if name == model::WebhookRejections::COLLECTION.name => json!({"latest": []}),
         name if name == model::execution::wait::KeptSignal::COLLECTION.name => {
             json!({"address": id(1), "senders": [], "signal": {"data": value, "sent_at": time}})

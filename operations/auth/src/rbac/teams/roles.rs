@@ -7,9 +7,19 @@ use crate::rbac::Permission::{self, *};
 use crate::rbac::Target;
 use crate::rbac::apply::role_id;
 
-/// Actions that every team may run: they reach nothing outside their own execution.
-pub const HARMLESS_ACTIONS: [&str; 8] =
-    ["core.approve", "core.ask", "core.echo", "core.error", "core.noop", "core.pause", "core.uuid", "core.wait"];
+/// Actions that every team may run: they reach nothing outside their own execution, except for `core.notify`, which checks
+/// the right to its route.
+pub const HARMLESS_ACTIONS: [&str; 9] = [
+    "core.approve",
+    "core.ask",
+    "core.echo",
+    "core.error",
+    "core.noop",
+    "core.notify",
+    "core.pause",
+    "core.uuid",
+    "core.wait",
+];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Level {

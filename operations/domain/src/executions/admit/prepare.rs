@@ -8,6 +8,7 @@ use expr::params::ParamError;
 use model::execution::UntrustedText;
 use model::execution::context::Field;
 use model::execution::remote_work::PLAYBOOK_ACTION;
+use model::route::NOTIFY_ACTION;
 use model::time::MAX_DURATION;
 use model::{Execution, Id, Object, OwnedPrincipal, PackBehavior, PinnedRevisions, PoolName, Status, StatusChange};
 use serde_json::Value;
@@ -18,6 +19,7 @@ use crate::executions::admit::authorship::author_of_action;
 use crate::executions::admit::deferred_defaults::DeferredDefaults;
 use crate::executions::admit::draft;
 use crate::executions::record::{hosts, secrets};
+use crate::executions::wait::approval_settings::REMIND;
 use crate::executions::wait::choices::{self, OnMiss};
 use crate::executions::wait::{approval, waits};
 use crate::executions::{pools, set_error};
@@ -39,6 +41,9 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     }
     if plan.runner.name == approval::RUNNER {
         services.require(Feature::APPROVALS)?;
+        if request.parameters.contains_key(REMIND) || plan.action.parameters.contains_key(REMIND) {
+            services.require(Feature::REMINDERS)?;
+        }
     }
     // The user is that of the parent execution, if there is one.
     if let Some(user) = request.context.parent.get().map(|parent| parent.user.clone()).filter(Field::is_present) {
@@ -78,6 +83,9 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     }
     if services.settings.evaluate_untrusted_text {
         request.untrusted = UntrustedText::default();
+    }
+    if request.action == NOTIFY_ACTION {
+        services.require(Feature::ROUTES)?;
     }
     if request.action == PLAYBOOK_ACTION {
         services.require(Feature::PLAYBOOKS)?;

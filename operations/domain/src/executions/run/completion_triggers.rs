@@ -15,7 +15,7 @@ use crate::executions::show::failure::{Failure, MAX_CAUSE_CHARS};
 use crate::executions::show::view;
 use crate::executions::wait::approval;
 use crate::rendering::render_for;
-use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER, pending_instance};
+use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER, RULE_FAILURE_TRIGGER, pending_instance};
 use crate::{DomainError, Feature, Result, Services};
 
 const DEFAULT_ROUTE: &str = "notify.default";
@@ -54,8 +54,8 @@ pub(crate) async fn action_trigger(services: &Services, execution: &Execution) -
     Ok(Some(instance(services, execution, id, ACTION_TRIGGER, payload)))
 }
 
-/// Returns `true` if a rule wants to know that an execution has ended with this status, unless it is retried. The
-/// cancellation of a retry or a workflow may hide a failure.
+/// Returns `true` if a rule or route wants to know that an execution has ended with this status, unless it is retried.
+/// The cancellation of a retry or a workflow may hide a failure.
 pub(crate) async fn reports_failure(services: &Services, execution: &Execution, status: Status) -> Result<bool> {
     // The request or execution that needed the choices reports their failure.
     if execution.context.server.choices_for.is_present() {
@@ -69,13 +69,15 @@ pub(crate) async fn reports_failure(services: &Services, execution: &Execution, 
     let is_run =
         execution.parent.is_none() || (execution.is_called_from_outside() && services.supports(Feature::NESTED_ALERTS));
     let is_failed_run = (status.is_failed() || may_hide_failure) && is_run && !is_alert(execution);
-    Ok(is_failed_run && !services.catalog.rules_of(FAILURE_TRIGGER).await?.is_empty())
+    Ok(is_failed_run
+        && (!services.catalog.rules_of(FAILURE_TRIGGER).await?.is_empty()
+            || crate::routes::is_watched(services, execution).await?))
 }
 
 /// Returns `true` for an execution that reports a failure. If it fails itself, that must not cause another one.
 fn is_alert(execution: &Execution) -> bool {
     let name = execution.cause.as_ref().map(|cause| cause.trigger_type_name.as_str());
-    name == FAILURE_TRIGGER.strip_prefix("core.")
+    [FAILURE_TRIGGER, RULE_FAILURE_TRIGGER].iter().any(|trigger| trigger.strip_prefix("core.") == name)
 }
 
 fn failure_id(execution: &Execution) -> Id {

@@ -16,9 +16,9 @@ use crate::executions::admit::{AdmittedExecution, awaited_approvals, consents, s
 use crate::executions::run::rule_keys;
 use crate::triggers::ACTION_TRIGGER;
 use crate::triggers::ownership::team_of_report;
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Result, Services, routes};
 
-/// Returns `true` if a notification, a policy, a workflow or a rule depends on the execution's
+/// Returns `true` if a notification, a policy, a workflow, a rule or a route depends on the execution's
 /// completion. For most executions nothing does, and then they cost only three durable writes.
 pub async fn needs_post_run(services: &Services, execution: &Execution) -> Result<bool> {
     if execution.notify.is_some() || execution.parent.is_some() || execution.workflow_execution.is_some() {
@@ -33,7 +33,7 @@ pub async fn needs_post_run(services: &Services, execution: &Execution) -> Resul
     if services.catalog.policies_of(&execution.action).await?.iter().any(|policy| !policy.has_pattern()) {
         return Ok(true);
     }
-    Ok(!services.catalog.rules_of(ACTION_TRIGGER).await?.is_empty())
+    Ok(!services.catalog.rules_of(ACTION_TRIGGER).await?.is_empty() || routes::is_watched(services, execution).await?)
 }
 
 /// Does everything that follows the completion, once. When this returns `Ok`, nothing is left to do.
@@ -46,6 +46,7 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
         consents::record(services, &execution).await?;
         services.notify_parent_workflow(&execution).await?;
         awaited_approvals::on_completed(services, &execution).await?;
+        routes::on_completed(services, &execution).await?;
         let retries = retries(services, &execution).await?;
         let mut instances = notifications(services, &execution).await?;
         instances.extend(action_trigger(services, &execution).await?);

@@ -109,8 +109,8 @@ async fn children(services: &Services, workflow: Id) -> Result<Vec<Id>> {
     Ok(services.store.ids(Execution::COLLECTION, &query).await?)
 }
 
-pub(crate) fn web_url(services: &Services, execution: Id) -> String {
-    format!("{}/#/history/{execution}/general", services.settings.webui_base_url)
+pub fn web_url(services: &Services, execution: Id) -> String {
+    services.settings.execution_url(execution)
 }
 
 /// Returns the live action in the stream's form.

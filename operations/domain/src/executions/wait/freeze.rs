@@ -8,8 +8,8 @@ use store::StoreExt;
 use super::inquiry;
 use super::waits::signals;
 use crate::executions::record::ancestors::{ancestors, cleaning_workflow};
-use crate::triggers::FAILURE_TRIGGER;
 use crate::triggers::ownership::INQUIRY_TRIGGER;
+use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER};
 use crate::{Result, Services};
 
 pub(super) async fn exempts(
@@ -34,14 +34,19 @@ pub(super) async fn exempts(
     Ok(services.store.read::<Execution>(root.id).await?.is_some_and(|root| notifies_people(&root)))
 }
 
-/// Returns `true` for questions, signals and the listing of choices.
+/// Returns `true` for questions, signals, notifications and the listing of choices.
 fn changes_nothing(execution: &Execution) -> bool {
     let runner = execution.runner_type.as_str();
-    inquiry::RUNNERS.contains(&runner) || runner == signals::RUNNER || execution.context.server.choices_for.is_present()
+    inquiry::RUNNERS.contains(&runner)
+        || runner == signals::RUNNER
+        || execution.action == model::route::NOTIFY_ACTION
+        || execution.context.server.choices_for.is_present()
 }
 
 /// Returns `true` for a run that a failure or a question has caused.
 fn notifies_people(run: &Execution) -> bool {
     let name = run.cause.as_ref().map(|cause| cause.trigger_type_name.as_str());
-    [FAILURE_TRIGGER, INQUIRY_TRIGGER].iter().any(|trigger| trigger.strip_prefix("core.") == name)
+    [FAILURE_TRIGGER, RULE_FAILURE_TRIGGER, LATE_TRIGGER, INQUIRY_TRIGGER, REMINDER_TRIGGER]
+        .iter()
+        .any(|trigger| trigger.strip_prefix("core.") == name)
 }

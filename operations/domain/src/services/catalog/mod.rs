@@ -15,7 +15,7 @@ use model::resource::to_object;
 use model::schema::effective_parameters;
 use model::{
     Action, ActionAlias, Config, ConfigSchema, DroppedAction, FormerSecrets, Id, Object, Pack, PackBehavior,
-    PackDeployment, Policy, Pool, PoolName, Resource, ResourceSnapshot, Rule, RuleBreaker, RuleMute, RunnerType,
+    PackDeployment, Policy, Pool, PoolName, Resource, ResourceSnapshot, Route, Rule, RuleBreaker, RuleMute, RunnerType,
     Trigger, TriggerType, WebhookSettings, WorkflowLanguage, has_text,
 };
 use serde_json::Value;
@@ -103,6 +103,7 @@ struct Caches {
     all_policies: Cache<Arc<Vec<Arc<Policy>>>>,
     policies: Cache<Arc<Vec<Arc<Policy>>>>,
     aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
+    routes: Cache<Arc<Vec<Arc<Route>>>>,
     packs: Cache<Arc<Pack>>,
     pack_pools: Cache<Option<String>>,
     behaviors: Cache<PackBehavior>,
@@ -135,6 +136,7 @@ impl Caches {
         self.all_policies.clear_if(affects_policies);
         self.policies.clear_if(affects_policies);
         self.aliases.clear_if(is(ActionAlias::COLLECTION));
+        self.routes.clear_if(is(Route::COLLECTION));
         self.packs.clear_if(is(Pack::COLLECTION));
         self.pack_pools.clear_if(is(Pack::COLLECTION));
         self.behaviors.clear_if(is(Pack::COLLECTION));
@@ -242,6 +244,11 @@ impl Catalog {
             Ok(Some(Arc::new(enabled.map(|settings| (settings.url.clone(), Arc::new(settings.doc))).collect())))
         };
         Ok(self.caches.webhook_settings.get("", load).await?.and_then(|all| all.get(url).cloned()))
+    }
+
+    /// Returns all routes, including disabled ones.
+    pub async fn routes(&self) -> Result<Arc<Vec<Arc<Route>>>, StoreError> {
+        Ok(self.caches.routes.get("", self.several(Query::all())).await?.unwrap_or_default())
     }
 
     /// Returns all aliases, sorted by pack and name.

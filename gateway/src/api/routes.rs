@@ -1,0 +1,75 @@
+//! Routes for notifications. Viewing one takes the right to view its pack, and using one the right to run its pack's actions.
+
+use api::routes::{GetRoute, ListRoutes, Route, RouteTest, TestRoute};
+use auth::{Permission, Target};
+use model::Versioned;
+use model::schema::MASK;
+use store::Order;
+
+use crate::http::route::RouteAccess::CheckedByHandler;
+use crate::http::{Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Spec, View};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<crate::http::Route> {
+    routes_of![ListRoutes, GetRoute, TestRoute]
+}
+
+const LIST: ListSpec = ListSpec {
+    order: &[Order::Asc("pack"), Order::Asc("name")],
+    attributes: Attributes::WITH_REF,
+    ..ListSpec::DEFAULT
+};
+
+impl Handler for ListRoutes {
+    const SPEC: Spec = Spec::requires("List the routes for notifications.", Permission::PackList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Route>>> {
+        let query = Self::query(&ctx)?;
+        let list = List::new(&ctx, &query.list, &[(Filter::Text("pack"), &query.pack)])?.in_scope(&ctx);
+        let view = View::each(|ctx, row: Versioned<model::Route>| async move { show(&ctx, row.doc).await });
+        list.answer(ctx, view).await
+    }
+}
+
+impl Handler for GetRoute {
+    const SPEC: Spec = Spec::new("Get a route.", CheckedByHandler(Permission::PackView));
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Route>> {
+        let route = ctx.by_ref::<model::Route>().await?;
+        ctx.require(Permission::PackView, Target::pack(&route.pack))?;
+        Response::json(&show(&ctx, route.doc).await?)
+    }
+}
+
+impl Handler for TestRoute {
+    const SPEC: Spec = Spec::new("Send a sample message through a route.", CheckedByHandler(Permission::ActionExecute));
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<RouteTest>> {
+        let route = ctx.by_ref::<model::Route>().await?;
+        ctx.require(Permission::ActionExecute, Target::action(&route.reference))?;
+        let error = domain::routes::send_sample(ctx.services(), &route, &ctx.identity.user).await?;
+        Response::json(&RouteTest { delivered: error.is_none(), error })
+    }
+}
+
+async fn show(ctx: &RequestContext, mut route: model::Route) -> Result<Route> {
+    let mut destination = route.chat.as_ref().map(|chat| format!("chat: {}", chat.channel)).unwrap_or_default();
+    if let Some(mail) = &mut route.mail {
+        mail.password = mail.password.as_ref().map(|_| MASK.to_owned());
+        destination = format!("mail: {}", mail.to.join(", "));
+    }
+    if let Some(webhook) = &mut route.webhook {
+        for value in webhook.headers.values_mut().chain(&mut webhook.routing_key) {
+            MASK.clone_into(value);
+        }
+        // The path of a chat service's webhook is its token.
+        if let Some((scheme, rest)) = webhook.url.split_once("://")
+            && let Some((server, _)) = rest.split_once(['/', '?'])
+        {
+            webhook.url = format!("{scheme}://{server}/{MASK}");
+        }
+        destination = format!("{}: {}", webhook.format.as_str(), webhook.url);
+    }
+    let delivery = domain::outbox::status(ctx.services(), &route.reference).await?;
+    Ok(Route { definition: route, destination, delivery })
+}

@@ -1,0 +1,76 @@
+//! Messages about approvals and other inquiries that wait for a person.
+
+use model::outbox::{Notification, NotificationKind};
+use model::route::RouteEvent;
+use model::trigger::reports::ApprovalRequest;
+use model::{Execution, Id, OutboxMessage, TriggerInstance};
+use serde::Deserialize;
+use store::StoreExt;
+
+use super::audience::{Job, Subject, rule_of};
+use super::events::payload;
+use super::messages::{facts, job_facts, time};
+use crate::triggers::ownership::team_of_inquiry;
+use crate::{Result, Services, outbox};
+
+/// The field that the events of all inquiries have.
+#[derive(Deserialize)]
+struct InquiryEvent {
+    id: Id,
+}
+
+pub(super) async fn on_request(services: &Services, instance: &TriggerInstance) -> Result<()> {
+    let Some(InquiryEvent { id }) = payload(instance) else { return Ok(()) };
+    let inquiry = services.store.read::<Execution>(id).await?;
+    let Some(inquiry) = inquiry.filter(|inquiry| !inquiry.status.is_completed()) else { return Ok(()) };
+    let parent = match inquiry.parent {
+        Some(parent) => services.store.read::<Execution>(parent).await?,
+        None => None,
+    };
+    let (routes, teams) = (services.catalog.routes().await?, services.rbac.teams().await?);
+    let waiting: &Execution = parent.as_ref().unwrap_or(&inquiry);
+    let subject = Subject {
+        action: &waiting.action,
+        rule: rule_of(waiting),
+        workflow: inquiry.governing_action(),
+        teams: Vec::from_iter(team_of_inquiry(&teams, &inquiry, parent.as_deref()).map(|team| team.name.as_str())),
+        is_only_for_teams: false,
+    };
+    let approval = payload::<ApprovalRequest>(instance);
+    let round = format!("{id} {}", approval.as_ref().map_or(0, |approval| approval.reminder));
+    let mut jobs = subject.jobs(&routes, &teams);
+    jobs.retain(|job| job.route.reports(RouteEvent::Approval));
+    for job in jobs {
+        let mut message = match &approval {
+            Some(approval) => approval_message(&job, approval),
+            None => inquiry_message(&job, services.settings.execution_url(id)),
+        };
+        message.facts.extend(facts([("Requested by", waiting.user().map(str::to_owned))]));
+        message.incident = Some(id.to_string());
+        let route = job.route.reference.as_str();
+        let message_id = Id::derive("route-approval", inquiry.start_timestamp, &[route, round.as_str()]);
+        outbox::add(services, &OutboxMessage::for_route(message_id, route, message, services.now())).await?;
+    }
+    Ok(())
+}
+
+fn approval_message(job: &Job, approval: &ApprovalRequest) -> Notification {
+    let headline = if approval.reminder == 0 { "Approval needed" } else { "Reminder" };
+    let text = format!("{} is waiting for someone to approve or reject this request.", job.action);
+    let mut message = Notification::new(NotificationKind::Approval, format!("{headline}: {}", approval.title), text);
+    message.link = Some(approval.web_url.clone());
+    message.facts = job_facts(job);
+    message.facts.extend(facts([
+        ("Approvers", Some(approval.users.join(", "))),
+        ("Roles", Some(approval.roles.join(", "))),
+        ("Expires", approval.expires_at.map(time)),
+    ]));
+    message
+}
+
+fn inquiry_message(job: &Job, link: String) -> Notification {
+    let text = format!("{} is waiting for someone to respond to an inquiry.", job.action);
+    let mut message = Notification::new(NotificationKind::Approval, format!("Response needed: {}", job.action), text);
+    (message.link, message.facts) = (Some(link), job_facts(job));
+    message
+}

@@ -1,0 +1,104 @@
+//! The routes that report on some work. A team's route sees only the work of that team.
+
+use std::sync::Arc;
+
+use model::route::RouteEvent;
+use model::{Execution, Id, Route, Teams};
+
+use crate::triggers::FAILURE_TRIGGER;
+use crate::triggers::ownership::team_of_report;
+use crate::{Result, Services};
+
+/// The work that an event is about.
+pub(super) struct Subject<'a> {
+    pub action: &'a str,
+    pub rule: Option<&'a str>,
+    /// The outermost workflow around the action, whose pack counts too.
+    pub workflow: Option<&'a str>,
+    /// The teams that may see the work.
+    pub teams: Vec<&'a str>,
+    /// Set for a team's action inside a caller's workflow. Routes without a team report on the whole run instead.
+    pub is_only_for_teams: bool,
+}
+
+/// A job as one route sees it: the runs of a rule, or those of an action that no visible rule has started.
+#[derive(Clone)]
+pub(super) struct Job {
+    pub route: Arc<Route>,
+    pub action: String,
+    pub rule: Option<String>,
+}
+
+impl Job {
+    pub fn name(&self) -> &str {
+        self.rule.as_deref().unwrap_or(&self.action)
+    }
+
+    pub fn incident_id(&self) -> Id {
+        let kind = if self.rule.is_some() { "rule" } else { "action" };
+        Id::of_content(format!("incident {} {kind} {}", self.route.id, self.name()).as_bytes())
+    }
+}
+
+pub(super) fn rule_of(execution: &Execution) -> Option<&str> {
+    execution.cause.as_ref().map(|cause| cause.rule_ref.as_str())
+}
+
+impl<'a> Subject<'a> {
+    pub fn from_rule(teams: &'a Teams, rule: &'a str, action: &'a str) -> Self {
+        let teams = Vec::from_iter(teams.of_ref(rule).map(|team| team.name.as_str()));
+        Self { action, rule: Some(rule), workflow: None, teams, is_only_for_teams: false }
+    }
+
+    fn from_run(teams: &'a Teams, run: &'a Execution) -> Self {
+        let requester = run.context.requester().filter(|_| run.parent.is_none());
+        let viewers = [team_of_report(teams, FAILURE_TRIGGER, run), requester.and_then(|one| teams.of_principal(one))];
+        Self {
+            action: &run.action,
+            rule: rule_of(run),
+            workflow: None,
+            teams: viewers.into_iter().flatten().map(|team| team.name.as_str()).collect(),
+            is_only_for_teams: run.parent.is_some(),
+        }
+    }
+
+    /// Returns a job for each enabled route that covers the work and may see it.
+    pub fn jobs(&self, routes: &[Arc<Route>], teams: &Teams) -> Vec<Job> {
+        let job = |route: &Arc<Route>| {
+            let actions = || std::iter::once(self.action).chain(self.workflow);
+            let is_covered = actions().chain(self.rule).any(|reference| route.covers(reference));
+            if !route.enabled || !is_covered || !actions().any(|action| route.selects_action(action)) {
+                return None;
+            }
+            let rule = match teams.of_pack(&route.pack) {
+                Some(team) if self.teams.contains(&team.name.as_str()) => {
+                    self.rule.filter(|rule| teams.of_ref(rule).is_some_and(|owner| owner.name == team.name))
+                }
+                None if !self.is_only_for_teams => self.rule,
+                _ => return None,
+            };
+            Some(Job { route: route.clone(), action: self.action.to_owned(), rule: rule.map(str::to_owned) })
+        };
+        routes.iter().filter_map(job).collect()
+    }
+}
+
+/// Returns the jobs whose health depends on the outcome of an execution; none for an ordinary task.
+pub(super) async fn jobs_of_run(services: &Services, run: &Execution) -> Result<Vec<Job>> {
+    if (run.parent.is_some() && !run.is_called_from_outside()) || run.context.server.choices_for.is_present() {
+        return Ok(Vec::new());
+    }
+    let routes = services.catalog.routes().await?;
+    if routes.is_empty() {
+        return Ok(Vec::new());
+    }
+    let teams = services.rbac.teams().await?;
+    let mut jobs = Subject::from_run(&teams, run).jobs(&routes, &teams);
+    jobs.retain(|job| job.route.reports(RouteEvent::Failed) || job.route.reports(RouteEvent::Late));
+    Ok(jobs)
+}
+
+/// Returns `true` if a route needs to know the outcome of an execution.
+pub(crate) async fn is_watched(services: &Services, execution: &Execution) -> Result<bool> {
+    Ok(!jobs_of_run(services, execution).await?.is_empty())
+}

@@ -1,0 +1,169 @@
+//! Renders a route's destination for one attempt. Its credentials exist only in the memory of the sending node.
+
+use futures::future::BoxFuture;
+use model::outbox::{Destination, MailDestination, WebhookDestination};
+use model::route::{CHAT_ACTION, MailRoute, WebhookRoute, is_inline_certificate};
+use model::{Object, Principal, Route, Secret, has_text};
+use serde_json::Value;
+use store::{Query, StoreExt};
+
+use crate::access::rights::require_execute;
+use crate::datastore::DatastoreCaller;
+use crate::rendering::pack_config::selected_config;
+use crate::rendering::render_as;
+use crate::secrets::external_secrets::{FetchError, SecretValues, reference, references_in};
+use crate::secrets::masking::{Masker, SecretTexts};
+use crate::{DomainError, Result, Services};
+
+pub struct ResolvedRoute {
+    pub destination: Destination,
+    /// The team that has the route's pack.
+    pub team: Option<String>,
+    masker: Masker,
+}
+
+impl ResolvedRoute {
+    /// Masks the route's credentials in a text, such as a receiver's response.
+    pub fn mask(&self, text: &str) -> String {
+        self.masker.mask_text(text)
+    }
+}
+
+/// Renders a route with the current settings, and with the rights of its team. Returns `None` if the route has been
+/// removed or disabled. Errors contain no secrets.
+pub fn resolve<'a>(services: &'a Services, route: &'a str) -> BoxFuture<'a, Result<Option<ResolvedRoute>>> {
+    Box::pin(async move {
+        // This node's cache may not have a route yet that another node has already used.
+        match services.store.find_first::<Route>(&Query::eq("ref", route)).await? {
+            Some(route) if route.enabled => budget::Budget::unit(render(services, &route)).await.map(Some),
+            _ => Ok(None),
+        }
+    })
+}
+
+async fn render(services: &Services, route: &Route) -> Result<ResolvedRoute> {
+    let team = services.rbac.teams().await?.of_pack(&route.pack).map(|team| team.name.clone());
+    if let (Some(team), Some(_)) = (&team, &route.chat) {
+        require_execute(services, Principal::Team(team), CHAT_ACTION).await?;
+    }
+    let templates = route.templates();
+    let is_read = |name: &str| has_text(&templates, &|text| text.contains("config_context") && text.contains(name));
+    let (mut config, mut secrets) = selected_config(services, &route.pack, &is_read).await?;
+    config.retain(|_, value| !value.is_null());
+    let references = references_in([&templates])?;
+    let external = SecretValues::fetch(services, &route.pack, references).await.map_err(FetchError::from)?;
+    let vars = Object::from_iter([("config_context".to_owned(), Value::Object(config))]);
+    let principal = team.as_deref().map(|team| Principal::Team(team).to_string());
+    let reader = DatastoreCaller {
+        user: principal.as_deref().unwrap_or(&services.settings.system_user),
+        trusted: team.is_none(),
+    };
+    let (rendered, decrypted) = render_as(services, reader, &vars, |context| {
+        context.requiring_keys(true, |context| {
+            Renderer { context, external: &external, has_team: team.is_some() }.destination(route)
+        })
+    })
+    .await?;
+    secrets.extend(&decrypted);
+    secrets.extend(&external.texts());
+    let destination = rendered.map_err(|error| DomainError::Invalid(Masker::new(&secrets).mask_text(&error)))?;
+    add_credentials(&mut secrets, &destination);
+    Ok(ResolvedRoute { destination, team, masker: Masker::new(&secrets) })
+}
+
+/// Adds the values that are secret by their place, wherever they come from.
+fn add_credentials(secrets: &mut SecretTexts, destination: &Destination) {
+    let credentials: Vec<&Secret> = match destination {
+        Destination::Mail(mail) => mail.password.iter().collect(),
+        Destination::Webhook(webhook) => {
+            // The path of a chat service's webhook is its token.
+            secrets.add(webhook.url.reveal().splitn(4, '/').nth(3).unwrap_or_default());
+            webhook.headers.values().chain(&webhook.routing_key).chain([&webhook.url]).collect()
+        }
+        Destination::Chat { .. } => Vec::new(),
+    };
+    for credential in credentials {
+        secrets.add(credential.reveal());
+    }
+}
+
+struct Renderer<'a, 'c> {
+    context: &'a expr::Context<'c>,
+    external: &'a SecretValues,
+    has_team: bool,
+}
+
+impl Renderer<'_, '_> {
+    fn destination(&self, route: &Route) -> Result<Destination, String> {
+        match (&route.mail, &route.webhook, &route.chat) {
+            (Some(mail), ..) => self.mail(mail).map(Destination::Mail),
+            (_, Some(webhook), _) => self.webhook(webhook).map(Destination::Webhook),
+            (.., Some(chat)) => Ok(Destination::Chat { channel: self.required("channel", &chat.channel)? }),
+            _ => Err("The route has no destination that this release supports.".to_owned()),
+        }
+    }
+
+    fn mail(&self, mail: &MailRoute) -> Result<MailDestination, String> {
+        let mut to = Vec::new();
+        for template in &mail.to {
+            let Some(text) = self.optional("to", Some(template))? else { continue };
+            // A setting that is a list is rendered as Python prints it.
+            match pycompat::literal::parse_any(&text) {
+                Ok(list @ Value::Array(_)) => to.extend(model::texts(Some(&list))),
+                _ => to.push(text),
+            }
+        }
+        if to.is_empty() {
+            return Err(empty("to"));
+        }
+        Ok(MailDestination {
+            url: self.required("url", &mail.url)?,
+            username: self.optional("username", mail.username.as_deref())?,
+            password: self.optional("password", mail.password.as_deref())?.map(Secret::new),
+            from: self.required("from", &mail.from)?,
+            to,
+            ca_cert: self.certificate(mail.ca_cert.as_deref())?,
+        })
+    }
+
+    fn webhook(&self, webhook: &WebhookRoute) -> Result<WebhookDestination, String> {
+        let headers = webhook.headers.iter();
+        let headers = headers.map(|(name, value)| Ok((name.clone(), Secret::new(self.required(name, value)?))));
+        Ok(WebhookDestination {
+            url: Secret::new(self.required("url", &webhook.url)?),
+            format: webhook.format,
+            routing_key: self.optional("routing_key", webhook.routing_key.as_deref())?.map(Secret::new),
+            headers: headers.collect::<Result<_, String>>()?,
+            ca_cert: self.certificate(webhook.ca_cert.as_deref())?,
+        })
+    }
+
+    fn certificate(&self, template: Option<&str>) -> Result<Option<String>, String> {
+        match self.optional("ca_cert", template)? {
+            Some(text) if self.has_team && !is_inline_certificate(&text) => {
+                Err("A team's route can't read the node's files: put the certificate itself in \"ca_cert\".".to_owned())
+            }
+            certificate => Ok(certificate),
+        }
+    }
+
+    fn required(&self, field: &str, template: &str) -> Result<String, String> {
+        self.optional(field, Some(template))?.ok_or_else(|| empty(field))
+    }
+
+    /// Returns `None` for an empty text. A secret is never taken for a template, nor a template's output for a reference.
+    fn optional(&self, field: &str, template: Option<&str>) -> Result<Option<String>, String> {
+        let Some(template) = template else { return Ok(None) };
+        let text = if reference::occurs_in(template) {
+            self.external.expand(template).map(Option::unwrap_or_default).map_err(|error| error.to_string())
+        } else {
+            expr::render_text(template, self.context).map_err(|error| error.to_string())
+        };
+        let text = text.map_err(|error| format!("The route's \"{field}\" can't be rendered: {error}"))?;
+        Ok(Some(text).filter(|text| !text.is_empty()))
+    }
+}
+
+fn empty(field: &str) -> String {
+    format!("The route's \"{field}\" is empty. Check the setting or key that it reads.")
+}

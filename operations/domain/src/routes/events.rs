@@ -1,0 +1,119 @@
+//! The events that reach routes. Each step can be repeated.
+
+use futures::future::BoxFuture;
+use model::route::RouteEvent;
+use model::route::incident::Problem;
+use model::rule::schedule::TickOutcome;
+use model::trigger::reports::{LateTick, RuleFailure};
+use model::{Execution, Id, Status, TriggerInstance};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use store::StoreExt;
+
+use super::audience::{Job, Subject, jobs_of_run};
+use super::messages::{ProblemReport, facts, time};
+use super::{approvals, incidents};
+use crate::triggers::ownership::INQUIRY_TRIGGER;
+use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER};
+use crate::{Result, Services};
+
+/// The fields of the failure trigger's payload that the execution lacks.
+#[derive(Deserialize)]
+struct RunFailure {
+    execution_id: Id,
+    cause: String,
+    task: Option<String>,
+}
+
+/// Adds the messages that an event causes to the outbox.
+pub async fn on_event(services: &Services, instance: &TriggerInstance) -> Result<()> {
+    let report: BoxFuture<'_, Result<()>> = match instance.trigger.as_str() {
+        FAILURE_TRIGGER => Box::pin(on_failed_run(services, instance)),
+        RULE_FAILURE_TRIGGER => Box::pin(on_failed_rule(services, instance)),
+        LATE_TRIGGER => Box::pin(on_late_tick(services, instance)),
+        INQUIRY_TRIGGER | REMINDER_TRIGGER => Box::pin(approvals::on_request(services, instance)),
+        _ => return Ok(()),
+    };
+    if services.catalog.routes().await?.is_empty() { Ok(()) } else { report.await }
+}
+
+/// Ends the incidents of an execution's job if it has succeeded.
+pub(crate) fn on_completed<'a>(services: &'a Services, run: &'a Execution) -> BoxFuture<'a, Result<()>> {
+    Box::pin(async move {
+        if run.status != Status::Succeeded {
+            return Ok(());
+        }
+        for job in jobs_of_run(services, run).await? {
+            incidents::on_success(services, &job, run).await?;
+            if job.rule.is_some() {
+                // The action may also have failed when somebody ran it by hand.
+                incidents::on_success(services, &Job { rule: None, ..job }, run).await?;
+            }
+        }
+        Ok(())
+    })
+}
+
+/// Returns `None` for a payload of another form, which an administrator can dispatch.
+pub(super) fn payload<T: DeserializeOwned>(instance: &TriggerInstance) -> Option<T> {
+    serde_json::from_value(instance.payload.clone().into_value()).ok()
+}
+
+async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Result<()> {
+    let Some(RunFailure { execution_id, cause, task }) = payload(instance) else { return Ok(()) };
+    let Some(run) = services.store.read::<Execution>(execution_id).await? else { return Ok(()) };
+    let Some(at) = run.end_timestamp else { return Ok(()) };
+    let report = ProblemReport {
+        problem: Problem::Failed,
+        started_at: run.start_timestamp,
+        at,
+        cause,
+        facts: facts([
+            ("Task", task),
+            ("Status", Some(run.status.as_str().to_owned())),
+            ("Started by", run.user().filter(|_| run.cause.is_none()).map(str::to_owned)),
+            ("Time", Some(time(at))),
+        ]),
+        link: services.settings.execution_url(run.id),
+    };
+    incidents::on_problem(services, &jobs_of_run(services, &run).await?, &report).await
+}
+
+async fn on_failed_rule(services: &Services, instance: &TriggerInstance) -> Result<()> {
+    // An execution that was stored reports its own failure.
+    let Some(failure) = payload::<RuleFailure>(instance).filter(|failure| failure.execution_id.is_none()) else {
+        return Ok(());
+    };
+    let (jobs, at) = (jobs_of_rule(services, &failure.rule, &failure.action_ref).await?, instance.occurrence_time);
+    let report = ProblemReport {
+        problem: Problem::Failed,
+        started_at: at,
+        at,
+        cause: failure.cause,
+        facts: facts([("Status", Some("couldn't start".to_owned())), ("Time", Some(time(at)))]),
+        link: failure.web_url,
+    };
+    incidents::on_problem(services, &jobs, &report).await
+}
+
+async fn on_late_tick(services: &Services, instance: &TriggerInstance) -> Result<()> {
+    let Some(tick) = payload::<LateTick>(instance) else { return Ok(()) };
+    let mut jobs = jobs_of_rule(services, &tick.rule, &tick.action_ref).await?;
+    if matches!(tick.outcome, TickOutcome::Failed | TickOutcome::NotStarted) {
+        jobs.retain(|job| !job.route.reports(RouteEvent::Failed));
+    }
+    let report = ProblemReport {
+        problem: Problem::Late,
+        started_at: tick.scheduled_at,
+        at: tick.deadline.min(services.now()),
+        cause: tick.cause,
+        facts: facts([("Scheduled", Some(time(tick.scheduled_at))), ("Deadline", Some(time(tick.deadline)))]),
+        link: tick.web_url,
+    };
+    incidents::on_problem(services, &jobs, &report).await
+}
+
+async fn jobs_of_rule(services: &Services, rule: &str, action: &str) -> Result<Vec<Job>> {
+    let (routes, teams) = (services.catalog.routes().await?, services.rbac.teams().await?);
+    Ok(Subject::from_rule(&teams, rule, action).jobs(&routes, &teams))
+}

@@ -1,0 +1,89 @@
+//! Stores each change of an incident in one commit with the message that reports it.
+
+use model::outbox::Notification;
+use model::route::RouteEvent;
+use model::route::incident::{Incident, Problem};
+use model::{Execution, Id, OutboxMessage, Status, Timestamp};
+use store::{Batch, Condition, Order, Query, StoreExt};
+
+use super::audience::{Job, jobs_of_run};
+use super::messages::{self, ProblemReport};
+use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
+use crate::{Result, Services};
+
+/// Number of executions that are searched for a success that has overtaken a problem.
+const MAX_SEARCHED_RUNS: u64 = 10;
+
+pub(super) async fn on_problem(services: &Services, jobs: &[Job], report: &ProblemReport) -> Result<()> {
+    let event = match report.problem {
+        Problem::Failed => RouteEvent::Failed,
+        Problem::Late => RouteEvent::Late,
+    };
+    for job in jobs {
+        let decide = |incident: &mut Incident| {
+            let alert = incident.on_problem(report.problem, report.at, job.route.remind_every.0, services.now())?;
+            Some(messages::problem(job, incident, report, alert))
+        };
+        if job.route.reports(event) && change(services, job, decide).await? {
+            catch_up(services, job, report.started_at).await?;
+        }
+    }
+    Ok(())
+}
+
+pub(super) async fn on_success(services: &Services, job: &Job, run: &Execution) -> Result<()> {
+    let Some(at) = run.end_timestamp else { return Ok(()) };
+    let decide = |incident: &mut Incident| {
+        (incident.on_success(at) && job.route.reports(RouteEvent::Recovered))
+            .then(|| messages::recovery(job, incident, at, services.settings.execution_url(run.id)))
+    };
+    change(services, job, decide).await.map(drop)
+}
+
+/// Applies a success that found no incident, because the event of the problem was still on its way.
+async fn catch_up(services: &Services, job: &Job, since: Timestamp) -> Result<()> {
+    let query = match job.rule.as_deref().and_then(|rule| rule.split_once('.')) {
+        Some((_, name)) => Query::eq("rule", name),
+        None => Query::eq("action", job.action.as_str()),
+    };
+    let query = query
+        .and(Condition::Eq("status", Status::Succeeded.into()))
+        .and(Condition::Ge("start_timestamp", since.into()))
+        .order(Order::Desc("start_timestamp"))
+        .limit(MAX_SEARCHED_RUNS);
+    for run in services.store.find_all::<Execution>(&query).await? {
+        if jobs_of_run(services, &run).await?.iter().any(|other| other.incident_id() == job.incident_id()) {
+            return on_success(services, job, &run).await;
+        }
+    }
+    Ok(())
+}
+
+/// Changes a job's incident. Returns `true` if that has added a message.
+async fn change(
+    services: &Services,
+    job: &Job,
+    decide: impl Fn(&mut Incident) -> Option<Notification> + Send,
+) -> Result<bool> {
+    let (id, mut retries) = (job.incident_id(), ConflictRetries::default());
+    loop {
+        let stored = services.store.read::<Incident>(id).await?;
+        let before = stored.as_ref().map_or_else(|| Incident::new(id), |stored| stored.doc.clone());
+        let (mut incident, now) = (before.clone(), services.now());
+        let message = decide(&mut incident)
+            .map(|notification| OutboxMessage::for_route(Id::fresh(now), &job.route.reference, notification, now));
+        if incident == before {
+            return Ok(false);
+        }
+        let mut batch = Batch::new();
+        batch.put(stored.as_ref(), &incident);
+        if let Some(message) = &message {
+            batch.insert_or_ignore(message);
+        }
+        if retries.commit(&*services.store, batch, is_overtaken).await? {
+            let Some(message) = message else { return Ok(false) };
+            services.publish_change::<OutboxMessage>(message.id);
+            return Ok(true);
+        }
+    }
+}

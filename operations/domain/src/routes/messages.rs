@@ -1,0 +1,68 @@
+//! The wording of messages about jobs. All of it is plain text, which the senders escape.
+
+use model::Timestamp;
+use model::outbox::{Fact, Notification, NotificationKind};
+use model::route::incident::{Alert, Incident, Problem};
+
+use super::audience::Job;
+
+const FLAPPING_NOTE: &str =
+    "This job keeps failing and recovering. It counts as recovered once it has had no problem for an hour.";
+
+/// A run that has failed, couldn't start or is late.
+pub(super) struct ProblemReport {
+    pub problem: Problem,
+    /// Time at which the run began, or should have.
+    pub started_at: Timestamp,
+    pub at: Timestamp,
+    /// Secrets are masked.
+    pub cause: String,
+    pub facts: Vec<Fact>,
+    pub link: String,
+}
+
+pub(super) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, alert: Alert) -> Notification {
+    let (kind, headline) = match (report.problem, alert) {
+        (Problem::Failed, Alert::First) => (NotificationKind::Failed, "Failed"),
+        (Problem::Failed, Alert::Reminder) => (NotificationKind::Failed, "Still failing"),
+        (Problem::Late, Alert::First) => (NotificationKind::Late, "Late"),
+        (Problem::Late, Alert::Reminder) => (NotificationKind::Late, "Still late"),
+    };
+    let mut message = Notification::new(kind, format!("{headline}: {}", job.name()), report.cause.as_str());
+    message.facts.clone_from(&report.facts);
+    message.facts.extend(facts([
+        ("First problem", (alert == Alert::Reminder).then(|| time(incident.since))),
+        ("Note", incident.is_flapping().then(|| FLAPPING_NOTE.to_owned())),
+    ]));
+    about(job, incident, report.link.clone(), message)
+}
+
+pub(super) fn recovery(job: &Job, incident: &Incident, at: Timestamp, link: String) -> Notification {
+    let (subject, text) = (format!("Recovered: {}", job.name()), format!("{} has succeeded.", job.name()));
+    let mut message = Notification::new(NotificationKind::Recovered, subject, text);
+    message.facts = facts([("Time", Some(time(at))), ("First problem", Some(time(incident.since)))]);
+    about(job, incident, link, message)
+}
+
+/// Adds the parts that all messages of an incident have.
+fn about(job: &Job, incident: &Incident, link: String, mut message: Notification) -> Notification {
+    message.facts = [job_facts(job), message.facts].concat();
+    message.incident = Some(format!("{}-{}", incident.id, incident.since.as_micros()));
+    message.link = Some(link);
+    message
+}
+
+pub(super) fn job_facts(job: &Job) -> Vec<Fact> {
+    facts([("Action", Some(job.action.clone())), ("Rule", job.rule.clone())])
+}
+
+/// Returns the facts that have a value.
+pub(super) fn facts(all: impl IntoIterator<Item = (&'static str, Option<String>)>) -> Vec<Fact> {
+    let fact =
+        |(name, value): (&'static str, Option<String>)| Some(Fact::new(name, value.filter(|value| !value.is_empty())?));
+    all.into_iter().filter_map(fact).collect()
+}
+
+pub(super) fn time(at: Timestamp) -> String {
+    at.to_datetime().format("%Y-%m-%d %H:%M:%S UTC").to_string()
+}

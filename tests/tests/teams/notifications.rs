@@ -1,0 +1,195 @@
+//! Routes, from their files to a real mail server. Each pack has the route `mail`, whose recipient has the pack's name.
+
+use anyhow::{Context, Result};
+use e2e::smtp::{Mail, PASSWORD, SmtpServer};
+use e2e::{Api, eventually};
+use serde_json::{Value, json};
+
+use super::{DEADLINE, Teams, expect, pack_manifest, st2};
+
+fn pack(name: &str, smtp: &SmtpServer) -> Value {
+    let mut manifest = pack_manifest(name, "1.0.0");
+    manifest["edition"] = 2.into();
+    let mut mail = smtp.route(&format!("{name}@example.test"));
+    mail["password"] = "{{ config_context.password }}".into();
+    let script = "echo a,b >$SQUALL_OUTPUT_DIR/r.csv; echo 'error: \"orders\" is locked' >&2; exit {{ code }}";
+    let job = format!("{name}.job");
+    let send = json!({
+        "route": format!("{name}.mail"), "subject": "Report", "text": "Made with <% ctx(token) %>",
+        "files": ["<% task(make).result.files['r.csv'] %>"],
+    });
+    json!({
+        "pack.yaml": manifest,
+        "config.schema.yaml": {"password": {"type": "string", "secret": true}, "other": {"type": "string"}},
+        "routes/mail.yaml": {"name": "mail", "mail": mail, "packs": ["*"], "events": ["failed", "recovered", "late", "approval"]},
+        "actions/job.yaml": {"name": "job", "runner_type": "local-shell-cmd", "parameters": {
+            "code": {"type": "integer", "default": 0}, "cmd": {"default": script, "immutable": true},
+        }},
+        "actions/off.yaml": {"name": "off", "runner_type": "noop", "enabled": false},
+        "actions/report.yaml": {"name": "report", "runner_type": "orquesta", "entry_point": "workflows/report.yaml", "parameters": {
+            "token": {"type": "string", "secret": true},
+        }},
+        "actions/workflows/report.yaml": {"version": 1.0, "input": ["token"], "tasks": {
+            "make": {"action": job, "next": [{"do": "send"}]},
+            "send": {"action": "core.notify", "input": send, "next": [{"do": "ask"}]},
+            "ask": {"action": "core.approve", "input": {"title": "Publish", "users": ["zoe"], "remind": ["1s"]}},
+        }},
+        "rules/broken.yaml": {
+            "name": "broken", "enabled": true, "action": {"ref": format!("{name}.off")},
+            "trigger": {"type": "core.st2.webhook", "parameters": {"url": format!("{name}/broken")}},
+        },
+    })
+}
+
+async fn install(api: &Api, name: &str, smtp: &SmtpServer) -> Result<()> {
+    st2(api, "pack install .", &pack(name, smtp)).await?;
+    expect(api, 200, &format!("PUT /configs/{name}"), json!({"password": PASSWORD})).await.map(drop)
+}
+
+async fn run(api: &Api, action: &str, parameters: Value) -> Result<Value> {
+    Ok(api.finished(&api.run(action, parameters).await?, DEADLINE).await)
+}
+
+async fn refusal(api: &Api, arguments: &str, files: &Value) -> Result<String> {
+    Ok(st2(api, arguments, files)
+        .await
+        .err()
+        .with_context(|| format!("st2 {arguments} succeeded: {files}"))?
+        .to_string())
+}
+
+fn inbox(smtp: &SmtpServer, pack: &str) -> impl Iterator<Item = Mail> {
+    smtp.mails().into_iter().filter(move |mail| mail.to == [format!("{pack}@example.test")])
+}
+
+async fn received(smtp: &SmtpServer, pack: &str, subject: &str) -> Mail {
+    eventually(subject, DEADLINE, || async { inbox(smtp, pack).find(|mail| mail.subject == subject) }).await
+}
+
+#[tokio::test]
+async fn routes_report_each_change_once_and_only_to_its_team() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let Teams { node, admin, ana, zoe } = &Teams::start().await?;
+    for (api, name) in [(ana, "db"), (zoe, "zebra"), (admin, "ops")] {
+        install(api, name, &smtp).await?;
+    }
+    // A fault in a setting that the route doesn't read must not silence it.
+    expect(admin, 200, "PUT /configs/ops", json!({"password": PASSWORD, "other": "{{ st2kv.system.missing }}"}))
+        .await?;
+
+    let first = run(ana, "db.job", json!({"code": 1})).await?;
+    let text = received(&smtp, "db", "Failed: db.job").await.text;
+    assert!(text.contains("\"orders\" is locked") && text.contains(first["web_url"].as_str().unwrap()), "{text}");
+    for code in [1, 1, 0, 0] {
+        run(ana, "db.job", json!({"code": code})).await?;
+    }
+    received(&smtp, "db", "Recovered: db.job").await;
+    ana.post("/v1/webhooks/db/broken", &json!({})).await?;
+    let text = received(&smtp, "db", "Failed: db.broken").await.text;
+    assert!(text.contains("db.off") && text.contains("disabled"), "{text}");
+
+    zoe.run("zebra.report", json!({"token": "t0ken-of-zebra"})).await?;
+    let report = received(&smtp, "zebra", "Report").await;
+    assert!(report.text.contains("Made with ********"), "{report:?}");
+    assert_eq!(report.attachments["r.csv"], b"a,b\n");
+    let text = received(&smtp, "zebra", "Reminder: Publish").await.text;
+    assert!(text.contains("Approvers") && text.contains("Expires"), "{text}");
+    received(&smtp, "ops", "Reminder: Publish").await;
+
+    for route in ["zebra.mail", "ops.mail"] {
+        let refused = run(ana, "core.notify", json!({"route": route, "subject": "Intrusion"})).await?;
+        assert!(refused["result"].to_string().contains("may not send"), "{refused}");
+    }
+    received(&smtp, "ops", "Failed: core.notify").await;
+    run(ana, "core.notify", json!({"route": "db.mail", "subject": "Hello"})).await?;
+    received(&smtp, "ops", "Recovered: core.notify").await;
+
+    // A route keeps the order of its messages, so nothing is on its way after the last one.
+    let of_db = "Failed: db.job, Recovered: db.job, Failed: db.broken";
+    let of_zebra = "Approval needed: Publish, Reminder: Publish";
+    for (api, name, wanted) in [
+        (ana, "db", format!("{of_db}, Hello, End")),
+        (zoe, "zebra", format!("Report, {of_zebra}, End")),
+        (admin, "ops", format!("{of_db}, {of_zebra}, Failed: core.notify, Recovered: core.notify, End")),
+    ] {
+        run(api, "core.notify", json!({"route": format!("{name}.mail"), "subject": "End"})).await?;
+        received(&smtp, name, "End").await;
+        assert_eq!(Vec::from_iter(inbox(&smtp, name).map(|mail| mail.subject)).join(", "), wanted);
+    }
+
+    let mut files = pack("db", &smtp);
+    files["routes/mail.yaml"]["remind_every"] = "1ms".into();
+    files["routes/mail.yaml"]["actions"] = json!(["db.off", "core.w*"]);
+    files["rules/slow.yaml"] = json!({
+        "name": "slow", "enabled": true, "expect": {"success_within": "1s"}, "while_running": "skip",
+        "trigger": {"type": "core.st2.IntervalTimer", "parameters": {"unit": "seconds", "delta": 2}},
+        "action": {"ref": "core.wait", "parameters": {"duration": "1h"}},
+    });
+    st2(ana, "pack install .", &files).await?;
+    run(ana, "db.job", json!({"code": 1})).await?;
+    ana.post("/v1/webhooks/db/broken", &json!({})).await?;
+    received(&smtp, "db", "Still failing: db.broken").await;
+    received(&smtp, "db", "Late: db.slow").await;
+    assert_eq!(inbox(&smtp, "db").filter(|mail| mail.subject == "Failed: db.job").count(), 1);
+
+    for list in ["routes", "executions", "triggerinstances", "outbox"] {
+        assert!(!admin.text(&format!("/v1/{list}")).await?.contains(PASSWORD), "{list}");
+    }
+    assert!(!node.log().contains(PASSWORD));
+    Ok(())
+}
+
+#[tokio::test]
+async fn route_files_are_checked_tested_and_removed() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let Teams { node, admin, ana, zoe } = &Teams::start().await?;
+    let (none, mut files) = (&json!({}), pack("db", &smtp));
+    let hook = json!({"url": format!("{}/hooks/t0ken", node.base)});
+    let mail_with = |field: &str, value: &str| {
+        let mut mail = smtp.route("db@example.test");
+        mail[field] = value.into();
+        json!({"name": "extra", "mail": mail})
+    };
+    for (route, reason) in [
+        (mail_with("password", PASSWORD), "the secret itself"),
+        (mail_with("ca_cert", &smtp.ca_file().to_string_lossy()), "node's files"),
+        (json!({"name": "extra", "chat": {"channel": "db"}}), "chatops.post_message"),
+        (json!({"name": "extra", "webhook": hook, "packs": ["zebra"]}), "receive the events"),
+        (json!({"name": "extra"}), "exactly one of"),
+    ] {
+        files["routes/extra.yaml"] = route;
+        let error = refusal(ana, "pack install .", &files).await?;
+        assert!(error.contains(reason) && !error.contains(PASSWORD), "{error}");
+    }
+
+    expect(zoe, 200, "PUT /keys/zebra.smtp", json!({"name": "zebra.smtp", "value": PASSWORD, "secret": true})).await?;
+    files["routes/extra.yaml"] = mail_with("password", "{{ st2kv.system['zebra.smtp'] | decrypt_kv }}");
+    st2(ana, "pack install .", &files).await?;
+    for (route, reason) in [("db.extra", "zebra.smtp"), ("db.mail", "\"password\" can't be rendered")] {
+        let error = refusal(ana, &format!("route test {route}"), none).await?;
+        assert!(error.contains(reason), "{error}");
+    }
+    install(ana, "db", &smtp).await?;
+    assert!(st2(ana, "route test db.mail", none).await?.contains("Delivered"));
+    received(&smtp, "db", "Test of the route db.mail").await;
+    let list = st2(ana, "route list", none).await?;
+    assert!(list.contains("db@example.test") && !list.contains("db.extra"), "{list}");
+
+    let mut old = json!({
+        "squall.yaml": {"packs": [{"source": "./old"}]},
+        "old/pack.yaml": pack_manifest("old", "1.0.0"),
+        "old/routes/static.yaml": [{"to": "10.0.0.0/8"}],
+        "old/routes/template.yaml": "{% for route in routes %}",
+        "old/routes/similar.yaml": {"name": "similar", "webhook": {"path": "/a"}, "events": ["failed"]},
+        "old/routes/real.yaml": {"name": "real", "webhook": hook},
+    });
+    let applied = st2(admin, "apply -f squall.yaml --yes", &old).await?;
+    assert!(applied.contains("isn't a valid route"), "{applied}");
+    assert_eq!(admin.get("/v1/routes?pack=old").await?.as_array().map(Vec::len), Some(1));
+    old["old/routes/real.yaml"]["events"] = json!(["faild"]);
+    assert!(refusal(admin, "apply -f squall.yaml --yes", &old).await?.contains("faild"));
+    let shown = st2(admin, "route get old.real -j", none).await?;
+    assert!(shown.contains("/********") && !shown.contains("t0ken"), "{shown}");
+    st2(admin, "pack remove old", none).await?;
+    expect(admin, 404, "GET /routes/old.real", Value::Null).await.map(drop)
+}
