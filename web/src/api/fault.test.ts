@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import cases from "../../../operations/domain/src/executions/show/error_lines.json" with { type: "json" };
 import { faultOf } from "./fault.ts";
 
 it("takes the last line of a script's errors", () => {
@@ -64,4 +65,10 @@ it("prefers a failed transition to a failure that was handled before it", () => 
     { message: "Unable to resolve key 'x'", task_id: "look", task_transition_id: "next__t0" },
   ];
   expect(faultOf({ errors })).toMatchObject({ path: ["look"], origin: "transition" });
+});
+
+it("takes the line that states the error, as the server does", () => {
+  for (const [stderr, stdout, expected] of cases) {
+    expect(faultOf({ return_code: 1, stderr, stdout })?.summary).toBe(expected);
+  }
 });

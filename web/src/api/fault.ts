@@ -1,5 +1,6 @@
 import { isFailed, isStatus } from "../status/status.ts";
 import { isFields } from "../ui/values.ts";
+import { errorLine } from "./errorLine.ts";
 
 /** Why an action failed, read from its result. */
 export interface Fault {
@@ -88,15 +89,10 @@ function faultOfAction(result: Fields): Fault | null {
   if (unreachable) return { summary: unreachable, detail: error, exitCode, path: [] };
   if (error)
     return { summary: lastLine(error), detail: detail === error ? null : detail, exitCode, path: [] };
-  if (stderr) return { summary: lastLine(stderr), detail: stderr, exitCode, path: [] };
-  const stdout = text(result.stdout);
-  if (exitCode !== null && exitCode !== 0) {
-    return {
-      summary: stdout ? lastLine(stdout) : `Exit code ${exitCode}`,
-      detail: stdout,
-      exitCode,
-      path: [],
-    };
+  const stdout = exitCode ? text(result.stdout) : null;
+  if (stderr || exitCode) {
+    const summary = errorLine(stderr ?? "", stdout ?? "") ?? `Exit code ${exitCode}`;
+    return { summary, detail: stderr?.includes(summary) ? stderr : stdout, exitCode, path: [] };
   }
   if (typeof result.status_code === "number" && result.status_code >= 400) {
     const body = text(result.body);

@@ -3,6 +3,8 @@
 use model::Status;
 use serde_json::Value;
 
+use super::error_line;
+
 const MAX_DEPTH: usize = 10;
 
 /// Message of workflows for tasks whose own result says more.
@@ -92,15 +94,20 @@ fn of_action(result: &Value) -> Option<String> {
     let line = |name: &str| result.get(name).and_then(Value::as_str).and_then(last_line);
     let code =
         ["return_code", "exit_code"].iter().find_map(|name| result.get(*name)?.as_i64()).filter(|code| *code != 0);
-    let of_code = || code.map(|code| line("stdout").unwrap_or_else(|| format!("Exit code {code}")));
+    let of_output = || {
+        let stdout = code.and(result["stdout"].as_str()).unwrap_or_default();
+        error_line::find(result["stderr"].as_str().unwrap_or_default(), stdout).map(str::to_owned)
+    };
+    let of_code = || code.map(|code| format!("Exit code {code}"));
     let of_http = || {
         let status = result.get("status_code")?.as_u64().filter(|status| *status >= 400)?;
         Some(format!("HTTP status {status}"))
     };
     let returned = || line("result").filter(|text| text != "None");
-    ["error", "message", "stderr"]
+    ["error", "message"]
         .iter()
         .find_map(|name| line(name))
+        .or_else(of_output)
         .or_else(of_code)
         .or_else(of_http)
         .or_else(returned)

@@ -1,5 +1,6 @@
 //! Executions as users see them.
 
+mod error_line;
 pub mod failure;
 pub mod fault;
 pub mod file_names;
