@@ -97,7 +97,11 @@ fn numbered(kind: CronField, field: &str) -> String {
         let index = kind.names.iter().position(|name| *name == word);
         index.map_or_else(|| part.to_owned(), |index| format!("{}{separator}", kind.min as usize + index))
     };
-    let field = if kind == WEEKDAY { field.replace("-sun", "-7") } else { field.to_owned() };
+    let field = if kind == WEEKDAY {
+        field.replace("sun-", "0-").replace("0-sun", "0-0").replace("-sun", "-7")
+    } else {
+        field.to_owned()
+    };
     field.split_inclusive(SEPARATORS).map(number).collect()
 }
 
