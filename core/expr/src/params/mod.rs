@@ -11,8 +11,8 @@ mod hosts;
 
 use std::collections::BTreeSet;
 
-use model::Object;
 use model::execution::TemplateFragment;
+use model::{ConfigDuration, Object};
 use serde_json::Value;
 
 use crate::jinja::Context;
@@ -49,13 +49,23 @@ pub struct GivenParameters<'a> {
     pub untrusted_variables: &'a [&'a str],
     /// Set if missing keys are errors in their templates. For defaults, the context's keys decide that.
     pub requires_keys: bool,
+    /// Numeric parameters whose templates may yield a duration such as `2h`, with their units in seconds.
+    pub durations: &'a [(&'a str, u64)],
 }
 
 impl<'a> GivenParameters<'a> {
     /// Creates parameters without untrusted text.
     pub fn new(values: &'a Object, is_rendered: bool) -> Self {
         static NONE: BTreeSet<String> = BTreeSet::new();
-        Self { values, is_rendered, untrusted: &NONE, fragments: &[], untrusted_variables: &[], requires_keys: false }
+        Self {
+            values,
+            is_rendered,
+            untrusted: &NONE,
+            fragments: &[],
+            untrusted_variables: &[],
+            requires_keys: false,
+            durations: &[],
+        }
     }
 
     fn is_template(&self, name: &str, value: &Value) -> bool {
@@ -98,7 +108,7 @@ pub fn render_request(
     context: &Context<'_>,
 ) -> Result<LiveParameters, ParamError> {
     let LiveParameters { values: mut resolved, mut untrusted } = resolve(schemas, given, context)?;
-    let given = given.values;
+    let (durations, given) = (given.durations, given.values);
     untrusted.retain(|name| given.contains_key(name) || schemas.iter().any(|schema| schema.contains_key(name)));
     let templates = schemas.iter().flat_map(|schema| schema.iter()).filter(|(name, schema)| {
         schema.get("default").is_some_and(has_template) && !is_immutable(schema) && !given.contains_key(*name)
@@ -106,7 +116,7 @@ pub fn render_request(
     let mut live = Object::new();
     for name in given.keys().chain(templates.map(|(name, _)| name)) {
         if let Some(value) = resolved.remove(name) {
-            live.insert(name.clone(), cast_parameter(name, value, schemas)?);
+            live.insert(name.clone(), cast_parameter(name, value, schemas, durations)?);
         }
     }
     Ok(LiveParameters { values: live, untrusted })
@@ -139,6 +149,16 @@ pub fn render_live(
 /// Completes the parameters when an execution starts: adds defaults (null where there is none), renders these, casts
 /// all values and splits them. Values in `live` are not rendered again.
 pub fn render_final(schemas: Schemas<'_>, live: &Object, context: &Context<'_>) -> Result<FinalParameters, ParamError> {
+    render_final_with_durations(schemas, live, &[], context)
+}
+
+/// Like [`render_final`], but with [`GivenParameters::durations`].
+pub fn render_final_with_durations(
+    schemas: Schemas<'_>,
+    live: &Object,
+    durations: &[(&str, u64)],
+    context: &Context<'_>,
+) -> Result<FinalParameters, ParamError> {
     let [action_schema, runner_schema] = schemas;
     let mut result = FinalParameters::default();
     for (name, value) in resolve(schemas, GivenParameters::new(live, true), context)?.values {
@@ -149,7 +169,7 @@ pub fn render_final(schemas: Schemas<'_>, live: &Object, context: &Context<'_>) 
         } else {
             continue;
         };
-        let value = cast_parameter(&name, value, schemas)?;
+        let value = cast_parameter(&name, value, schemas, durations)?;
         side.insert(name, value);
     }
     Ok(result)
@@ -180,12 +200,27 @@ fn resolve(
     Ok(LiveParameters { values: resolved, untrusted: given.untrusted.clone() })
 }
 
-fn cast_parameter(name: &str, value: Value, [action, runner]: Schemas<'_>) -> Result<Value, ParamError> {
+fn cast_parameter(
+    name: &str,
+    value: Value,
+    [action, runner]: Schemas<'_>,
+    durations: &[(&str, u64)],
+) -> Result<Value, ParamError> {
     let schema = runner.get(name).or_else(|| action.get(name));
     if (value.is_object() || value.is_array()) && schema.is_some_and(takes_structures) {
         return Ok(value);
     }
     let kind = schema.and_then(|schema| schema.get("type")).and_then(Value::as_str);
+    if let Some((_, unit)) = durations.iter().find(|(known, _)| *known == name)
+        && let Some(Ok(ConfigDuration(duration))) = value.as_str().map(str::parse::<ConfigDuration>)
+    {
+        let number = duration.as_secs_f64() / *unit as f64;
+        match kind {
+            Some("integer") => return Ok((number.ceil() as u64).into()),
+            Some("number") => return Ok(number.into()),
+            _ => {}
+        }
+    }
     cast(join_hosts(name, value, runner), kind).map_err(|reason| {
         let text = format!("{reason} (parameter \"{name}\" of type {})", kind.unwrap_or("string"));
         ParamError::Cast { parameter: name.to_owned(), text }

@@ -1,5 +1,7 @@
 //! Checks of the defaults and pools of actions.
 
+use domain::services::catalog::durations::with_plain_defaults;
+
 use super::calls::Signature;
 use super::findings::Findings;
 use super::known::Known;
@@ -15,8 +17,9 @@ pub fn reference(file: &Metadata) -> String {
 
 pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
     let Some(action) = known.action(&reference(file)) else { return };
+    let written = file.content["parameters"].as_object().zip(known.runners.get(&action.runner_type));
     // Another file may define the same action.
-    if file.content["parameters"].as_object() != Some(&action.parameters) {
+    if written.is_none_or(|(schemas, runner)| with_plain_defaults(schemas, action, runner) != action.parameters) {
         return;
     }
     super::http_bodies::check_action(action, &file.place, findings);

@@ -38,7 +38,9 @@ impl Renderer<'_> {
             convert_durations(&mut parameters, &plan.action, &plan.runner);
         }
         let untrusted_variables = &["trigger", "item", "rule_key", "events", "action_context"];
+        let durations = plan.map(|plan| plan.durations()).unwrap_or_default();
         let given = GivenParameters {
+            durations: &durations,
             untrusted_variables,
             requires_keys: self.pack.behavior.requires_keys,
             ..GivenParameters::new(&parameters, false)

@@ -47,7 +47,6 @@ pub(super) fn uncast_parameter(plan: &Plan, given: &Object) -> Option<(String, V
 
 /// Returns the message for a time to live that can't be read, whose unit nobody would guess.
 pub(super) fn expected_form(plan: &Plan, parameter: &str) -> Option<String> {
-    (parameter == TTL && inquiry::RUNNERS.contains(&plan.runner.name.as_str())).then(|| {
-        format!("\"{TTL}\" must be a number of minutes. Outside of templates, it may also be a duration such as 2h.")
-    })
+    (parameter == TTL && inquiry::RUNNERS.contains(&plan.runner.name.as_str()))
+        .then(|| format!("\"{TTL}\" must be a number of minutes, or a duration such as 2h."))
 }

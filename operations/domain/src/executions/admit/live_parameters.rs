@@ -80,7 +80,9 @@ pub(super) async fn live_parameters(
     let action_schemas = &*deferred.other_schemas(plan);
     let rendering =
         Rendering { services, plan, action_schemas, request, user, reader, team: team.as_deref(), wants_config };
-    let given = GivenParameters { untrusted_variables: &untrusted_variables, ..given_in(request) };
+    let durations = plan.durations();
+    let given =
+        GivenParameters { durations: &durations, untrusted_variables: &untrusted_variables, ..given_in(request) };
     if needs_context(rendering.schemas(), given) {
         vars.insert(ACTION_CONTEXT.to_owned(), request.context.to_object().into());
     }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use expr::params::{FinalParameters, GivenParameters, ParamError, needs_context, render_final};
+use expr::params::{FinalParameters, GivenParameters, ParamError, needs_context, render_final_with_durations};
 use model::{Action, Execution, Json, Object, Status};
 use serde_json::{Value, json};
 
@@ -122,7 +122,7 @@ impl Plan {
         let key_user = team.as_deref().or(execution.datastore_user()).unwrap_or(user);
         let render = |context: &expr::Context<'_>| {
             context.requiring_keys(execution.behavior.requires_keys, |context| {
-                render_final([action, runner], given, context)
+                render_final_with_durations([action, runner], given, &self.durations(), context)
             })
         };
         let reader = DatastoreCaller { user: key_user, trusted: false };

@@ -10,8 +10,8 @@ use super::Plan;
 use crate::Result;
 
 /// Names of the parameters, and their units in seconds.
-const DURATIONS: [(&str, u64); 5] =
-    [("timeout", 1), ("ssh_timeout", 1), ("sleep_delay", 1), ("max_pause", 1), ("ttl", 60)];
+const DURATIONS: [(&str, u64); 6] =
+    [("timeout", 1), ("ssh_timeout", 1), ("connect_timeout", 1), ("sleep_delay", 1), ("max_pause", 1), ("ttl", 60)];
 /// Packs whose actions declare such parameters themselves.
 const SYSTEM_PACKS: [&str; 3] = ["core", "linux", "packs"];
 
@@ -40,6 +40,18 @@ pub fn convert_durations(parameters: &mut Object, action: &Action, runner: &Runn
     }
 }
 
+/// Returns an action's parameter schemas with defaults such as `2h` as numbers, which clients and older nodes expect.
+pub fn with_plain_defaults(schemas: &Object, action: &Action, runner: &RunnerType) -> Object {
+    let default = |(name, _): (&str, u64)| Some((name.to_owned(), schemas.get(name)?.get("default")?.clone()));
+    let mut defaults: Object = of_action(action, runner).filter_map(default).collect();
+    convert_durations(&mut defaults, action, runner);
+    let mut schemas = schemas.clone();
+    for (name, default) in defaults {
+        schemas[&name]["default"] = default;
+    }
+    schemas
+}
+
 /// Adds a maximum to the schemas of durations.
 pub(super) fn add_maximums(schemas: &mut Object, action: &Action, runner: &RunnerType) {
     for (name, unit) in of_action(action, runner) {
@@ -51,6 +63,11 @@ pub(super) fn add_maximums(schemas: &mut Object, action: &Action, runner: &Runne
 }
 
 impl Plan {
+    /// Returns the names of the action's durations, and their units in seconds.
+    pub fn durations(&self) -> Vec<(&'static str, u64)> {
+        of_action(&self.action, &self.runner).collect()
+    }
+
     /// Checks the durations that are given as numbers, for a request whose other parameters aren't validated.
     pub fn check_durations(&self, parameters: &Object) -> Result<()> {
         for (name, _) in DURATIONS {
