@@ -138,3 +138,30 @@ it("mutes, unmutes and resumes a rule", async () => {
   expect(faults).toEqual([]);
   await context.close();
 });
+
+it("keeps a timer's expectation when its rule is saved, and edits it", async () => {
+  const { id } = await call<{ id: string }>(api, "POST", "/rules", {
+    pack: "storms",
+    name: "yearly",
+    trigger: { type: "core.st2.CronTimer", parameters: { crontab: "@yearly" } },
+    expect: { success_within: "30m" },
+    action: { ref: "core.noop" },
+  });
+  const stored = () => expect.poll(() => call(api, "GET", `/rules/${id}`), { timeout: TIMEOUT });
+  const { context, page, faults } = await visit(browser, `/rules/${id}`, signedIn);
+  const save = async (label: string, text: string): Promise<void> => {
+    await page.getByLabel(label).fill(text);
+    await page.getByRole("button", { name: "Save" }).click();
+  };
+  await save("Description", "Kept");
+  await stored().toMatchObject({ description: "Kept", expect: { success_within: "30m" } });
+  await page.getByLabel("Expect success within").fill("soon");
+  await page.getByRole("region", { name: "When" }).getByText("is not a duration").waitFor();
+  await picture(page, "rule-expectation");
+  await save("Expect success within", "2h");
+  await stored().toMatchObject({ expect: { success_within: "2h" } });
+  await save("Expect success within", "");
+  await stored().not.toHaveProperty("expect");
+  expect(faults).toEqual([]);
+  await context.close();
+});

@@ -69,6 +69,7 @@ pub struct Rule {
     pub criteria: Object,
     #[serde(flatten)]
     pub flow: FlowControl,
+    pub expect: Option<model::rule::schedule::Expectation>,
     pub action: RuleAction,
     pub enabled: bool,
     /// Its `user` is the one who last wrote the rule through the API.
@@ -98,6 +99,7 @@ impl Rule {
             }),
             criteria: rule.criteria,
             flow: rule.flow,
+            expect: rule.expect,
             action: RuleAction {
                 reference,
                 parameters: ExecutionParameters::ByName(parameters.into()),

@@ -114,7 +114,7 @@ async fn rows_are_as_recorded() {
         if trigger_type.name == "st2.generic.inquiry"
             && let Some(Value::Object(payload)) = trigger_type.payload_schema.get_mut("properties")
         {
-            payload.retain(|name, _| name != "title" && name != "web_url");
+            payload.retain(|name, _| name == "id" || name == "route");
         }
         to_object(&trigger_type)
     };

@@ -29,6 +29,7 @@ fn rule(name: &str, url: &str) -> RuleInput {
         tags: Vec::new(),
         metadata_file: String::new(),
         flow: model::FlowControl::default(),
+        expect: None,
     };
     RuleInput { rule, trigger_type: "t.hook".to_owned(), trigger_parameters: object(json!({"url": url})) }
 }

@@ -5,7 +5,8 @@ mod details;
 use api::inquiries::Approval;
 use async_trait::async_trait;
 use domain::executions::wait::approval::is_requester;
-use domain::executions::wait::approval_settings::{Deciders, check_title};
+use domain::executions::wait::approval_events;
+use domain::executions::wait::approval_settings::{Deciders, REMIND, check_title, reminder_delays};
 use domain::secrets::masking::Masker;
 use expr::params::has_template;
 use model::Status;
@@ -60,6 +61,8 @@ impl Runner for ApprovalRunner {
         let parameters: Parameters = serde_json::from_value(run.parameters.runner.clone().into())
             .map_err(|error| AttemptError(format!("The approval's parameters are invalid: {error}.")))?;
         parameters.check(run)?;
+        let reminders =
+            reminder_delays(run.parameters.runner.get(REMIND)).map_err(|error| AttemptError(error.to_string()))?;
         let Parameters { mut title, details, users, roles, route, allow_requester } = parameters;
         let mut details = details.unwrap_or_default();
         if let Some(rerun) = run.execution.continuation.as_ref().filter(|rerun| !rerun.edits.is_empty()) {
@@ -72,11 +75,17 @@ impl Runner for ApprovalRunner {
         let files = file.into_iter().map(|file| (details::FILE_NAME.to_owned(), file)).collect();
         let approval =
             Approval { title: masker.mask_text(title.trim()), details, files, allow_requester, ..Approval::default() };
-        let (id, route) = (run.execution.id, route.unwrap_or_default());
-        let web_url = format!("{}/inquiries/{id}", run.services.settings.webui_base_url);
-        dispatch_trigger(run, json!({"id": id, "route": route, "title": approval.title, "web_url": web_url})).await?;
+        let route = route.unwrap_or_default();
         let mut result = to_object(&approval);
         result.extend(to_object(&json!({"users": users, "roles": roles, "route": route, "ttl": ttl(run)})));
+        if !reminders.is_empty() {
+            result.insert(REMIND.to_owned(), json!(reminders));
+        }
+        let mut request = approval_events::request(run.services, run.execution, &result.clone().into()).await?;
+        for name in request.users.iter_mut().chain(&mut request.roles) {
+            *name = masker.mask_text(name);
+        }
+        dispatch_trigger(run, json!(request)).await?;
         Ok(AttemptOutcome::new(Status::Pending, result))
     }
 }

@@ -97,7 +97,7 @@ pub(super) fn record(
 ) -> RuleEnforcement {
     let id = match criterion {
         None => enforcement_id(rule, instance, 0),
-        Some(nth) => derive_id("rule-failure", rule, instance, Some(nth)),
+        Some(nth) => derive_id("rule-failure", rule.id, instance, Some(nth)),
     };
     let (execution_id, failure_reason) = match outcome {
         Ok(execution) => (Some(execution), None),
@@ -119,11 +119,16 @@ pub(super) fn record(
 
 /// Returns the id of the first enforcement for a chunk of an event's elements. An event without a list is chunk 0.
 pub(super) fn enforcement_id(rule: &Rule, instance: &TriggerInstance, chunk: usize) -> Id {
-    derive_id("rule-enforcement", rule, instance, (chunk > 0).then_some(chunk))
+    derive_id("rule-enforcement", rule.id, instance, (chunk > 0).then_some(chunk))
 }
 
-fn derive_id(kind: &str, rule: &Rule, instance: &TriggerInstance, number: Option<usize>) -> Id {
-    let (rule, id, number) = (rule.id.to_string(), instance.id.to_string(), number.map(|number| number.to_string()));
+/// Returns `true` for the record of a rule without flow control that has matched, as opposed to one of a criterion's error.
+pub(super) fn is_of_match(record: &RuleEnforcement, instance: &TriggerInstance) -> bool {
+    record.id == derive_id("rule-enforcement", record.rule.id, instance, None)
+}
+
+fn derive_id(kind: &str, rule: Id, instance: &TriggerInstance, number: Option<usize>) -> Id {
+    let (rule, id, number) = (rule.to_string(), instance.id.to_string(), number.map(|number| number.to_string()));
     let parts: Vec<&str> = [rule.as_str(), &id].into_iter().chain(number.as_deref()).collect();
     Id::derive(kind, instance.occurrence_time, &parts)
 }

@@ -10,7 +10,9 @@ mod enforce;
 mod flow;
 mod in_progress;
 mod process;
+mod reports;
 mod select;
+mod ticks;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -70,6 +72,9 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
                 let (services, Job::TriggerInstance { id, hint, .. }) = (&engine.services, job) else { return Ok(()) };
                 let Some(_entry) = engine.in_progress.enter(id) else { return Ok(()) };
                 let Some(instance) = jobs::load_for_rules(services, id, hint).await? else { return Ok(()) };
+                if let Some(rule) = instance.only_rule {
+                    ticks::add_manual(services, rule, &instance).await?;
+                }
                 let since = instance.occurrence_time;
                 let work = jobs::beside_other_tasks(Box::pin(process::process(&engine, instance)));
                 match guard(services, Work::Rules(id), since, work).await? {
@@ -85,6 +90,7 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
         tokio::select! {
             () = serving => {}
             () = flow::check_due_keys(&engine) => {}
+            () = Box::pin(ticks::watch(&engine.services)) => {}
             () = publish_processed(&engine) => {}
         }
     })

@@ -11,7 +11,6 @@ use domain::rules::stopped_timers;
 use domain::triggers::pending_instance;
 use model::trigger::timer::{CatchUp, Schedule, TYPES, TimerCursor};
 use model::{Duty, Id, Lease, Object, Resource, Safeguard, Timestamp, Trigger, TriggerInstance, Versioned};
-use serde_json::json;
 use store::{Batch, Condition, Fence, Query, StoreError, StoreExt, WriteOutcome};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -368,22 +367,14 @@ async fn store_ticks(services: &Services, mut batch: Batch, ticks: &[Tick]) -> R
 /// Returns the trigger instance of a tick. Its id and time derive from the scheduled time, so repeating it changes
 /// nothing, and a late one shows when it was due.
 pub(super) fn instance(services: &Services, tick: &Tick, now: Timestamp) -> TriggerInstance {
-    let id = if Safeguard::DerivedIds.is_on() {
-        Id::derive("timer-tick", tick.at, &[&tick.timer.trigger.to_string(), &tick.at.as_micros().to_string()])
-    } else {
-        Id::fresh(tick.at)
-    };
+    let id = if Safeguard::DerivedIds.is_on() { tick_id(tick.timer.trigger, tick.at) } else { Id::fresh(tick.at) };
     let mut trace = Object::new();
     trace.insert("trace_tag".to_owned(), tick.timer.trace_tag.as_ref().into());
-    // `schedule` is always null, as in StackStorm, which reads it from a parameter that the schema forbids.
-    let payload = json!({"executed_at": python_text(now), "schedule": null});
+    let payload = model::trigger::timer::payload(now);
     pending_instance(services, id, &tick.timer.reference, payload, tick.at, Some(trace))
 }
 
-/// Formats a time as Python prints an aware `datetime`.
-fn python_text(at: Timestamp) -> String {
-    let at = at.to_datetime();
-    let format =
-        if at.timestamp_subsec_micros() == 0 { "%Y-%m-%d %H:%M:%S+00:00" } else { "%Y-%m-%d %H:%M:%S%.6f+00:00" };
-    at.format(format).to_string()
+/// Returns the id of the trigger instance that a timer has for a scheduled time.
+pub(crate) fn tick_id(timer: Id, at: Timestamp) -> Id {
+    Id::derive("timer-tick", at, &[&timer.to_string(), &at.as_micros().to_string()])
 }

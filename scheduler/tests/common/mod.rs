@@ -191,6 +191,7 @@ impl Bench {
             tags: Vec::new(),
             metadata_file: String::new(),
             flow: model::FlowControl::default(),
+            expect: None,
         };
         RuleInput { rule, trigger_type: trigger.to_owned(), trigger_parameters: Object::new() }
     }

@@ -22,6 +22,7 @@ mod renewals;
 mod rerun;
 mod rights;
 mod secrets;
+mod silent_failures;
 mod start_policies;
 mod untrusted;
 mod upgrade_review;

@@ -20,6 +20,7 @@ import { DecisionTable } from "./DecisionTable.tsx";
 import { DeleteButton } from "./DeleteButton.tsx";
 import { DryRun, Outlook } from "./DryRun.tsx";
 import { missingIn, valuesInFile, writtenPart } from "./draft.ts";
+import { ExpectField } from "./ExpectField.tsx";
 import { flowErrorsOf } from "./flow/errors.ts";
 import { FlowFields } from "./flow/FlowFields.tsx";
 import { type Draft, forgetDraft, keepDraft, keptDraft } from "./keptDraft.ts";
@@ -90,7 +91,10 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
   const flowErrors =
     (saving.variables?.rule === rule ? atField(saving.error) : null) ??
     (isBehind ? null : atField(trials.error));
-  const missing = fault ?? missingIn(rule) ?? (flowErrors && "Fix the error under “Flow control”.");
+  const missing =
+    fault ??
+    missingIn(rule) ??
+    (flowErrors && `Fix the error under “${flowErrors.expect ? "When" : "Flow control"}”.`);
   const refusals = useMemo(() => refusalsOf(trials.data?.trials ?? []), [trials.data]);
   const canSave = !saving.isPending && missing === null && isAllowed === true && (isChanged || !ref);
   // The second click of a double click would send a version that is old by then.
@@ -161,7 +165,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
           Save
         </button>
       </header>
-      {ref && <BrakeList rule={base.rule} />}
+      {ref && <BrakeList among={[base.rule]} />}
       <p role="status" className="outlook">
         {isAllowed === false && "You have read-only access to this rule. "}
         {isAllowed === false && isChanged && "Recent events are tested against the saved rule."}
@@ -189,7 +193,9 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
             trigger={rule.trigger}
             onChange={trigger => change({ trigger })}
             nextTimes={trials.data?.next_times ?? []}
-          />
+          >
+            <ExpectField rule={rule} onChange={change} error={flowErrors?.expect} />
+          </When>
           <section className="step" aria-label="If">
             <h2>If all conditions match</h2>
             <CriteriaRows

@@ -16,10 +16,11 @@ interface Props {
   trigger: Rule["trigger"];
   onChange: (trigger: Rule["trigger"]) => void;
   nextTimes: string[];
+  children: ReactNode;
 }
 
 /** The first step: the events that the rule waits for. */
-export function When({ trigger, onChange, nextTimes }: Props): ReactNode {
+export function When({ trigger, onChange, nextTimes, children }: Props): ReactNode {
   const { data: types = [] } = useQuery(triggerTypesQuery);
   const type = types.find(type => type.ref === trigger.type);
   const fields = useMemo(() => {
@@ -65,6 +66,7 @@ export function When({ trigger, onChange, nextTimes }: Props): ReactNode {
         />
       )}
       {url && <Webhook url={url} />}
+      {children}
       <NextTimes times={nextTimes} />
     </section>
   );

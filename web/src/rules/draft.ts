@@ -49,6 +49,7 @@ export function valuesInFile(rule: Rule): Record<string, unknown> {
     trigger: { type: trigger.type, parameters: trigger.parameters },
     criteria,
     ...flowControlOf(rule),
+    expect: rule.expect,
     action: { ref: action.ref, parameters: action.parameters, pool: action.pool },
     type: type && type.ref !== "standard" ? { ref: type.ref } : undefined,
   };

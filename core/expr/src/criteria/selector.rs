@@ -125,6 +125,9 @@ impl ListPath {
 }
 
 impl Selector {
+    /// Start of the error for an element that matches, but has no key.
+    pub const KEY_ERROR: &str = "key: ";
+
     pub fn new(flow: &FlowControl) -> Self {
         Self {
             for_each: flow.for_each.as_deref().map(ListPath::new),
@@ -202,7 +205,10 @@ impl Selector {
             }
             Effect::Fires
         };
-        Ok(Some(Selection { key: self.render_key(input).map_err(|error| format!("key: {error}"))?, effect }))
+        Ok(Some(Selection {
+            key: self.render_key(input).map_err(|error| format!("{}{error}", Self::KEY_ERROR))?,
+            effect,
+        }))
     }
 
     /// Returns whether `cancel_when` matches. Events that fire often lack its fields, so that is no error.

@@ -4,6 +4,7 @@ pub(crate) mod brake;
 pub mod flow_control;
 pub mod key;
 mod packed_key;
+pub mod schedule;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -47,6 +48,7 @@ pub struct Rule {
     pub criteria: Object,
     #[serde(flatten)]
     pub flow: FlowControl,
+    pub expect: Option<schedule::Expectation>,
     pub action: Invocation,
     pub enabled: bool,
     #[serde(default)]

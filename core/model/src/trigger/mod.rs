@@ -1,5 +1,6 @@
 //! Trigger types, triggers and trigger instances.
 
+pub mod reports;
 pub mod sensor_output;
 pub mod sensor_report;
 pub mod timer;
@@ -183,6 +184,8 @@ pub struct TriggerInstance {
     pub failure_reason: Option<String>,
     /// The execution that caused the event, if that is known; not shown by the API.
     pub caused_by: Option<Id>,
+    /// For an extra tick of a timer: the only rule that receives it; not shown by the API.
+    pub only_rule: Option<Id>,
     /// For an event of the node itself: the team whose execution, key or action it reports on; not shown by the API.
     pub team: Option<String>,
 }

@@ -1,7 +1,7 @@
 //! Selection of the events that a caller sees.
 
 use auth::Permission;
-use domain::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
+use domain::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, LATE_TRIGGER, NOTIFY_TRIGGER, RULE_FAILURE_TRIGGER};
 use model::TriggerInstance;
 use store::Condition;
 
@@ -11,7 +11,9 @@ use crate::http::{RequestContext, Result};
 
 /// Triggers whose payloads contain data of a user: parameters and results of executions, values of keys. Trigger
 /// instances don't name that user, so under isolation only administrators see these.
-const OF_SOMEBODY: [&str; 7] = [
+const OF_SOMEBODY: [&str; 9] = [
+    RULE_FAILURE_TRIGGER,
+    LATE_TRIGGER,
     FAILURE_TRIGGER,
     ACTION_TRIGGER,
     NOTIFY_TRIGGER,
@@ -35,7 +37,7 @@ impl EventFilter {
             &OF_SOMEBODY
         } else if of_teams.is_none() && is_filtered(ctx) {
             // No index says which action they are about.
-            &[ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER]
+            &[ACTION_TRIGGER, FAILURE_TRIGGER, LATE_TRIGGER, NOTIFY_TRIGGER, RULE_FAILURE_TRIGGER]
         } else {
             &[]
         };

@@ -5,7 +5,9 @@ use std::path::{Component, Path};
 use api::definitions;
 use domain::Result;
 use domain::access::token_permissions::PERMISSIONS;
+use domain::executions::wait::approval_settings::{REMIND, reminder_delays};
 use domain::rules::RuleInput;
+use domain::services::catalog::durations::with_plain_defaults;
 use model::resource::to_object;
 use model::schema::{check_overrides, check_parameter_schemas, validate, validate_parameters};
 use model::time::window::Window;
@@ -71,6 +73,7 @@ pub fn action(
         )));
     };
     let mut action: Action = to_resource(source, "action", default_pack, now)?;
+    action.parameters = with_plain_defaults(&action.parameters, &action, &found);
     check_parameter_schemas(&action.parameters)?;
     domain::secrets::external_secrets::references_in(action.parameters.values().map(|schema| &schema["default"]))?;
     check_overrides(&action.reference, &found.runner_parameters, &action.parameters, true)?;
@@ -158,6 +161,8 @@ pub fn policy(source: &Object, default_pack: &str, now: Timestamp) -> Result<Pol
         Window::parse(&policy.parameters)
             .map_err(|error| domain::DomainError::InvalidField { text: error.to_string(), field: error.field })?;
     }
+    reminder_delays(policy.parameters.get(REMIND))
+        .map_err(|error| domain::DomainError::InvalidField { field: REMIND.to_owned(), text: error.to_string() })?;
     convert_policy_durations(&mut policy.parameters);
     policy.parameters = validate_parameters(&schema, &policy.parameters, false)?;
     Ok(policy)

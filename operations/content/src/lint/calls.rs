@@ -57,7 +57,12 @@ impl Call {
         let input = &with_plain_durations(input, action, known);
         if action.runner_type == approval::RUNNER {
             let literal = |name: &str| input.get(name).filter(|value| !code::any_tag(value, |_| true))?.as_str();
-            if let Err(error) = approval_settings::check_title(literal("title")) {
+            let remind = input
+                .get(approval_settings::REMIND)
+                .filter(|value| value.is_array() && !code::any_tag(value, |_| true));
+            if let Err(error) =
+                approval_settings::check_title(literal("title")).and(approval_settings::reminder_delays(remind))
+            {
                 findings.warning(
                     Code::InvalidParameter,
                     self.input_place.clone(),

@@ -4,6 +4,7 @@
 //! as long as a rule uses it, enabled or not. A change of only that number isn't published: it would restart timers.
 
 pub mod flow_control;
+pub mod jobs;
 pub mod matching;
 pub mod stopped_timers;
 pub mod trials;
@@ -18,7 +19,9 @@ use store::{Batch, Query, StoreError, StoreExt};
 use crate::executions::show::mask::masked_parameters;
 use crate::rules::flow_control::keys::start_watching;
 use crate::storage::conflict_retries::ConflictRetries;
-use crate::triggers::{check_parameters, find_trigger};
+use crate::triggers::{
+    FAILURE_TRIGGER, LATE_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER, check_parameters, find_trigger,
+};
 use crate::{DomainError, Feature, Result, Services};
 
 /// A rule as given by the API or a pack.
@@ -151,8 +154,14 @@ pub fn check_criteria(rule: &Rule) -> Result<()> {
 async fn check(services: &Services, input: &RuleInput) -> Result<()> {
     check_criteria(&input.rule)?;
     crate::executions::pools::require_support(services, input.rule.action.pool.is_some())?;
-    if input.trigger_type == crate::triggers::FAILURE_TRIGGER {
-        services.require(Feature::FAILURE_TRIGGER)?;
+    match input.trigger_type.as_str() {
+        FAILURE_TRIGGER => services.require(Feature::FAILURE_TRIGGER)?,
+        RULE_FAILURE_TRIGGER | LATE_TRIGGER => services.require(Feature::RULE_REPORTS)?,
+        REMINDER_TRIGGER => services.require(Feature::REMINDERS)?,
+        _ => {}
+    }
+    if input.rule.expect.is_some() {
+        services.require(Feature::EXPECTATIONS)?;
     }
     if !input.rule.flow.is_empty() {
         services.require(Feature::FLOW_CONTROL)?;

@@ -22,6 +22,12 @@ pub const ACTION_TRIGGER: &str = "core.st2.generic.actiontrigger";
 pub const NOTIFY_TRIGGER: &str = "core.st2.generic.notifytrigger";
 /// Trigger that is dispatched once for each run that has failed for good.
 pub const FAILURE_TRIGGER: &str = "core.st2.execution.failed";
+/// Trigger that is dispatched when a rule matches an event, but can't start its action.
+pub const RULE_FAILURE_TRIGGER: &str = "core.st2.rule.failed";
+/// Trigger that is dispatched for a tick that has no successful run by the time that its rule expects.
+pub const LATE_TRIGGER: &str = "core.st2.rule.late";
+/// Trigger that is dispatched at the times in a waiting approval's `remind`.
+pub const REMINDER_TRIGGER: &str = "core.st2.approval.reminder";
 
 /// Maximum depth of a payload: that of input, and one level for a webhook's `body`.
 const MAX_PAYLOAD_DEPTH: usize = MAX_INPUT_DEPTH + 1;
@@ -118,6 +124,7 @@ pub fn pending_instance(
         check_at: Some(services.now().saturating_add(services.settings.redrive_after)),
         failure_reason: None,
         caused_by: cause::current_cause(),
+        only_rule: None,
         team: None,
     }
 }

@@ -4,7 +4,9 @@ use model::{Execution, Object, Principal, Scope, Team, Teams, Trigger, TriggerIn
 use serde_json::Value;
 use store::StoreExt;
 
-use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
+use crate::triggers::{
+    ACTION_TRIGGER, FAILURE_TRIGGER, LATE_TRIGGER, NOTIFY_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER,
+};
 use crate::{Result, Services};
 
 /// Start of the refs of the trigger types that the node itself dispatches.
@@ -99,7 +101,8 @@ pub(super) async fn team_of_subject(services: &Services, instance: &TriggerInsta
         ACTION_TRIGGER | FAILURE_TRIGGER | NOTIFY_TRIGGER => execution(services, &field("execution_id"))
             .await?
             .and_then(|found| team_of_report(&teams, &instance.trigger, &found)),
-        INQUIRY_TRIGGER => {
+        RULE_FAILURE_TRIGGER | LATE_TRIGGER => field("pack").as_str().and_then(|pack| teams.of_pack(pack)),
+        INQUIRY_TRIGGER | REMINDER_TRIGGER => {
             let Some(inquiry) = execution(services, &field("id")).await? else { return Ok(None) };
             let parent = match inquiry.parent {
                 Some(id) => services.store.read::<Execution>(id).await?,

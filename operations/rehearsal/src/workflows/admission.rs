@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use domain::executions::admit::{check_caller, check_enabled, check_parameters};
-use domain::executions::wait::approval_settings::{Deciders, check_title};
+use domain::executions::wait::approval_settings::{Deciders, REMIND, check_title, reminder_delays};
 use domain::services::catalog::Plan;
 use domain::services::catalog::durations::convert_durations;
 use expr::params::{has_template, reads_variable, render_live};
@@ -95,6 +95,7 @@ impl ApprovalRequest<'_> {
         let allow_requester = self.value("allow_requester") != Some(&Value::Bool(false));
         let deciders = Deciders { users: users.as_deref(), roles: roles.as_deref(), allow_requester };
         check_title(self.value("title").and_then(Value::as_str))
+            .and_then(|()| reminder_delays(self.value(REMIND)).map(drop))
             .and_then(|()| deciders.check(|user| user == requester))
             .map_err(|error| error.to_string())
     }

@@ -26,6 +26,7 @@ use store::{Batch, Condition, Query, StoreError, StoreExt};
 use super::RulesEngine;
 use super::compiled::{CompiledRule, TriggerRules};
 use super::enforce::{enforcement_id, record};
+use super::reports::Reports;
 use crate::Result;
 pub(super) use deadlines::check_due_keys;
 pub(super) use key_counts::KeyCounts;
@@ -105,7 +106,12 @@ impl Chunk<'_> {
                     let reason = format!("The executions can't be stored: {error}");
                     let failed = record(services, &self.target.compiled.rule, self.instance, None, Err(reason));
                     let count = Some(self.elements.len() as u64).filter(|count| *count > 1);
-                    services.store.insert_or_ignore(&RuleEnforcement { id: self.marker, count, ..failed }).await?;
+                    let failed = RuleEnforcement { id: self.marker, count, ..failed };
+                    let (mut reports, mut batch) = (Reports::default(), Batch::new());
+                    reports.add_failures(services, vec![&failed], &[]).await?;
+                    reports.insert_into(batch.insert_or_ignore(&failed));
+                    services.store.commit(batch).await?;
+                    reports.enqueue(services).await;
                     return Ok(false);
                 }
                 Err(error) => return Err(error),

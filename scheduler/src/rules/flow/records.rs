@@ -16,6 +16,8 @@ pub(super) struct Records {
     lines: HashSet<(usize, String)>,
     /// Numbers of suppressed events, by kind.
     suppressed: BTreeMap<&'static str, u64>,
+    /// The trigger instances that have matched, but whose action can't start.
+    unstarted: HashSet<Id>,
 }
 
 impl Records {
@@ -27,17 +29,30 @@ impl Records {
             shared: HashMap::new(),
             lines: HashSet::new(),
             suppressed: BTreeMap::new(),
+            unstarted: HashSet::new(),
         }
     }
 
     /// Adds the record of an execution, or of the failure to request it.
     pub(super) fn push(&mut self, key: &str, record: RuleEnforcement) {
+        self.unstarted.extend(record.failure_reason.is_some().then_some(record.trigger_instance_id));
         let key = (!key.is_empty()).then(|| key.to_owned());
         self.records.push(RuleEnforcement { key, enforced_at: self.now, ..record });
     }
 
     /// Records a decision that starts nothing.
-    pub(super) fn add(&mut self, key: &str, Decision { event, outcome }: Decision) {
+    pub(super) fn add(&mut self, key: &str, decision: Decision) {
+        self.unstarted.extend(matches!(decision.outcome, Outcome::Failed(_)).then_some(decision.event.instance));
+        self.add_unreported(key, decision);
+    }
+
+    /// Returns the records of the trigger instances that have matched, but whose action can't start.
+    pub(super) fn unstarted(&self) -> Vec<&RuleEnforcement> {
+        self.records.iter().filter(|record| self.unstarted.contains(&record.trigger_instance_id)).collect()
+    }
+
+    /// Like [`Self::add`], but a failure doesn't count for [`Self::unstarted`].
+    pub(super) fn add_unreported(&mut self, key: &str, Decision { event, outcome }: Decision) {
         let (status, kind, line) = match outcome {
             Outcome::Start(_) => return,
             Outcome::Suppressed(suppression) => {

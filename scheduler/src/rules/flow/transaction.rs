@@ -14,7 +14,7 @@ use domain::rules::flow_control::events::{EventReader, FiringRequest, StoredInst
 use domain::rules::flow_control::keys::follows_executions;
 use domain::rules::flow_control::lineage::Lineage;
 use domain::{DomainError, Feature, Services};
-use expr::criteria::Selection;
+use expr::criteria::{Selection, Selector};
 use model::rule::key::{EventRef, Firing, KeyState};
 use model::{
     AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Id, RuleBreaker, RuleEnforcement, RuleKey, RuleSuspension,
@@ -27,6 +27,7 @@ use super::deadlines::POLL_INTERVAL;
 use super::records::Records;
 use crate::Result;
 use crate::rules::enforce::{Cause, enforce};
+use crate::rules::reports::Reports;
 
 /// Interval between checks of a key with an active execution, in case its completion isn't reported.
 pub(super) const ACTIVE_CHECK_INTERVAL: Duration = Duration::from_secs(300);
@@ -83,8 +84,14 @@ impl<'a> Transaction<'a> {
     }
 
     pub(super) fn fail(&mut self, event: EventRef, reason: &str) {
+        let has_matched = reason.starts_with(Selector::KEY_ERROR);
         let reason = event.item.map_or_else(|| reason.to_owned(), |index| format!("item {index}: {reason}"));
-        self.records.add("", Decision { event, outcome: Outcome::Failed(reason) });
+        let decision = Decision { event, outcome: Outcome::Failed(reason) };
+        if has_matched {
+            self.records.add("", decision);
+        } else {
+            self.records.add_unreported("", decision);
+        }
     }
 
     pub(super) async fn decide(&mut self, key: &str, event: Option<(EventRef, &Selection)>) -> Result<()> {
@@ -212,7 +219,11 @@ impl<'a> Transaction<'a> {
         if let Some(suspension) = &suspension {
             batch.insert(&audit_entry(suspension));
         }
+        let mut reports = Reports::default();
+        reports.add_failures(services, self.records.unstarted(), &self.executions).await?;
+        reports.insert_into(&mut batch);
         submit(services, self.executions, batch).await?;
+        reports.enqueue(services).await;
         self.records.on_committed();
         if let Some(suspension) = suspension {
             tracing::error!(rule = rule.reference, reason = suspension.reason, "rule suspended");

@@ -25,7 +25,7 @@ const WHILE_RUNNING = [
 export function FlowFields(props: Props): ReactNode {
   const { rule, onChange, paths, errors } = props;
   const [isOpen, setOpen] = useState(() => hasFlowControl(rule));
-  const hasErrors = errors !== null;
+  const hasErrors = errors !== null && !errors.expect;
   useEffect(() => {
     if (hasErrors) setOpen(true);
   }, [hasErrors]);

@@ -1,6 +1,6 @@
 import { ApiError } from "../../api/request.ts";
 
-const FIELDS = ["for_each", "key", "cancel_when", "throttle", "max_rate"] as const;
+const FIELDS = ["for_each", "key", "cancel_when", "throttle", "max_rate", "expect"] as const;
 
 /** Messages by the setting of flow control that they are about. */
 export type FlowErrors = Partial<Record<(typeof FIELDS)[number], string>>;

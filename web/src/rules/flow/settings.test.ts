@@ -29,3 +29,9 @@ it("checks cancel_when like criteria", () => {
   );
   expect(wrongShape({ cancel_when: "resolved" })).toBe("“cancel_when” must be an object.");
 });
+
+it("writes expect to the pack's file, and removes it", () => {
+  const written = withValues("name: disk\n", valuesInFile({ ...rule, expect: { success_within: "30m" } }));
+  expect(written).toContain("success_within: 30m");
+  expect(withValues(written, valuesInFile(rule))).not.toContain("expect");
+});

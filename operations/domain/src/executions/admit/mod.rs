@@ -76,6 +76,7 @@ pub(crate) use self::request::{ExecutionRequest, Origin};
 pub use self::task::Task;
 use super::StoredExecution;
 use super::wait::window;
+use crate::executions::wait::approval_settings::REMIND;
 use crate::{DomainError, Feature, Result, Services};
 
 /// The ways in which an execution comes about.
@@ -140,6 +141,7 @@ pub fn require_support(services: &Services, action: &model::Action) -> Result<()
 pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
     match policy.policy_type.as_str() {
         _ if policy.has_pattern() => services.require(Feature::SHARED_WINDOWS),
+        approval_policy::POLICY if policy.parameters.contains_key(REMIND) => services.require(Feature::REMINDERS),
         approval_policy::POLICY | window::POLICY => services.require(Feature::START_POLICIES),
         _ => Ok(()),
     }

@@ -10,12 +10,13 @@ use crate::executions::admit::used_settings::MIXED_SETTINGS;
 use crate::executions::update;
 use crate::{DomainError, Result, Services};
 
-pub(crate) const MAX_CAUSE_CHARS: usize = 500;
+pub const MAX_CAUSE_CHARS: usize = 500;
 const CLEANUP_SECTIONS: [&str; 2] = ["on_failure", "finally"];
 /// Of a larger result, only a few errors of a workflow are parsed, without the results of their tasks.
 const MAX_PARSED_BYTES: u64 = 4 << 20;
 
-pub(crate) struct Failure {
+#[derive(Debug)]
+pub struct Failure {
     /// One line, with secrets masked.
     pub cause: String,
     /// Empty unless a task has failed.

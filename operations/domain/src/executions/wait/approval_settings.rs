@@ -1,6 +1,14 @@
 //! Checks of an approval's parameters that need no installation. The runner, tests and validation share them.
 
+use model::ConfigDuration;
+use model::rule::flow_control::check_window;
+use serde_json::Value;
+
+/// Name of the parameter with the times of reminders, and of the field that keeps them in the result.
+pub const REMIND: &str = "remind";
+
 pub(crate) const MAX_TITLE_CHARS: usize = 300;
+const MAX_REMINDERS: usize = 20;
 
 /// Reason why people can't read an approval, or can't decide it.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -13,6 +21,21 @@ pub enum InvalidApproval {
     EmptyList(&'static str),
     #[error("Nobody can decide: \"users\" lists only the requester, and \"allow_requester\" is false.")]
     OnlyRequester,
+    #[error("\"remind\" must be a list of up to {MAX_REMINDERS} durations of at most 90 days, such as [15m, 1h].")]
+    Reminders,
+}
+
+/// Returns the times from the request to its reminders, in ascending order.
+pub fn reminder_delays(remind: Option<&Value>) -> Result<Vec<ConfigDuration>, InvalidApproval> {
+    let Some(remind) = remind.filter(|remind| !remind.is_null()) else { return Ok(Vec::new()) };
+    let entries =
+        remind.as_array().filter(|entries| entries.len() <= MAX_REMINDERS).ok_or(InvalidApproval::Reminders)?;
+    let parse =
+        |entry: &Value| entry.as_str()?.parse::<ConfigDuration>().ok().filter(|delay| check_window(*delay).is_ok());
+    let mut delays = entries.iter().map(parse).collect::<Option<Vec<_>>>().ok_or(InvalidApproval::Reminders)?;
+    delays.sort_unstable();
+    delays.dedup();
+    Ok(delays)
 }
 
 /// Checks the title, if it is known.

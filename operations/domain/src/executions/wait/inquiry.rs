@@ -8,6 +8,7 @@ use serde_json::{Number, Value};
 use store::{Condition, Query, StoreExt};
 
 use super::approval;
+use super::approval_events::{remind, reminder_times};
 use crate::executions::StoredExecution;
 use crate::executions::control::cancel::{is_below_stopped_workflow, root_of};
 use crate::executions::record::secrets::store_texts;
@@ -125,7 +126,11 @@ pub fn is_overdue(inquiry: &Execution, now: Timestamp) -> bool {
 }
 
 /// Returns the time to live of an approval, or the one that the request or the action sets for another inquiry.
-async fn enforced_ttl(services: &Services, execution: &Execution, result: &Value) -> Result<Option<Duration>> {
+pub(super) async fn enforced_ttl(
+    services: &Services,
+    execution: &Execution,
+    result: &Value,
+) -> Result<Option<Duration>> {
     let has_default = |plan: &Plan| plan.action.parameters.get("ttl").is_some_and(|ttl| ttl.get("default").is_some());
     let is_enforced = execution.runner_type == approval::RUNNER
         || execution.parameters.get("ttl").is_some_and(|ttl| !ttl.is_null())
@@ -157,10 +162,11 @@ pub async fn mark_pending(
             advance(execution, Status::Pending, now)?;
             execution.claim = None;
             execution.expires_at = ttl.map(|ttl| now.saturating_add(ttl));
-            // Differs from the deadline until the workflow was notified.
+            let due = reminder_times(execution, &result).first().copied().or(execution.expires_at);
+            // Precedes the reminders and the deadline until the workflow was notified.
             let notify_at = execution.workflow_execution.map(|_| now.saturating_add(redrive_after));
-            let before_deadline = execution.expires_at.map(|at| at.saturating_sub(Duration::from_secs(1)));
-            execution.check_at = notify_at.map(|at| at.min(before_deadline.unwrap_or(at))).or(execution.expires_at);
+            let before_due = due.map(|at| at.saturating_sub(Duration::from_secs(1)));
+            execution.check_at = notify_at.map(|at| at.min(before_due.unwrap_or(at))).or(due);
         }
         set_result(execution, result.clone());
         Ok(true)
@@ -169,8 +175,8 @@ pub async fn mark_pending(
     check(services, stored).await
 }
 
-/// Expires a waiting inquiry that is overdue. Otherwise notifies its workflow that it waits, unless that has been done.
-/// May be repeated.
+/// Expires a waiting inquiry that is overdue. Otherwise notifies its workflow that it waits, unless that has been done,
+/// and dispatches the reminders that are due. May be repeated.
 pub async fn check(services: &Services, inquiry: StoredExecution) -> Result<StoredExecution> {
     if inquiry.status != Status::Pending {
         return Ok(inquiry);
@@ -181,15 +187,28 @@ pub async fn check(services: &Services, inquiry: StoredExecution) -> Result<Stor
     if inquiry.check_at == inquiry.expires_at {
         return Ok(inquiry);
     }
-    services.notify_parent_workflow(&inquiry).await?;
+    let reminders = reminder_times(&inquiry, &view::result(services, &inquiry).await?);
+    if !inquiry.check_at.is_some_and(|at| reminders.contains(&at)) {
+        services.notify_parent_workflow(&inquiry).await?;
+    }
     // A cancellation passes over tasks that are running, as this one was until now.
     if is_below_stopped_workflow(services, &inquiry).await? {
         return complete(services, &inquiry, Status::Canceled, None).await;
     }
+    let mut next = inquiry.expires_at;
+    for (number, at) in (1..).zip(reminders) {
+        if at > services.now() {
+            next = Some(at);
+            break;
+        }
+        if inquiry.check_at <= Some(at) {
+            Box::pin(remind(services, &inquiry, number, at)).await?;
+        }
+    }
     update(services, inquiry.id, |execution, _| {
-        let is_new = execution.status == Status::Pending && execution.check_at != execution.expires_at;
+        let is_new = execution.status == Status::Pending && execution.check_at != next;
         if is_new {
-            execution.check_at = execution.expires_at;
+            execution.check_at = next;
         }
         Ok(is_new)
     })

@@ -2,6 +2,7 @@
 
 pub mod affected;
 pub mod approval;
+pub mod approval_events;
 pub mod approval_settings;
 pub mod choices;
 mod freeze;

@@ -26,11 +26,14 @@ pub enum Brake {
 }
 
 impl Brake {
+    /// Kind of a mute's suppression, with which the reason of its enforcement starts.
+    pub const MUTED: &str = "muted";
+
     pub fn suppression(&self, key: &str) -> Suppression {
         match self {
             Self::Muted(RuleMute { author, until, reason, .. }) => {
                 let event = if key.is_empty() { String::new() } else { format!("; ignored an event for {key}") };
-                Suppression { kind: "muted", detail: format!("by {author} until {until} ({reason}){event}") }
+                Suppression { kind: Self::MUTED, detail: format!("by {author} until {until} ({reason}){event}") }
             }
             Self::Suspended(RuleSuspension { rule, reason, .. }) => {
                 Suppression { kind: "suspended", detail: format!("{reason}; to continue, run: st2 rule resume {rule}") }

@@ -1,7 +1,9 @@
-//! Validation of the flow control in a rule's definition.
+//! Validation of the flow control and the expectation in a rule's definition.
 
 use expr::criteria::Selector;
 use model::rule::flow_control::check_window;
+use model::rule::schedule::Expectation;
+use model::trigger::timer;
 use model::{FlowControl, Object};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -28,7 +30,18 @@ pub fn parse(rule: &Object) -> Result<FlowControl> {
         let criteria = field(rule, "criteria")?.unwrap_or_default();
         Selector::check(&flow, &criteria).map_err(|error| invalid(error.field(), &error.to_string()))?;
     }
+    check_expectation(rule)?;
     Ok(flow)
+}
+
+fn check_expectation(rule: &Object) -> Result<()> {
+    let Some(expect) = field::<Expectation>(rule, "expect")? else { return Ok(()) };
+    let trigger = rule.get("trigger").and_then(|trigger| trigger["type"].as_str());
+    if trigger.is_some_and(|trigger| !timer::TYPES.contains(&trigger)) {
+        let text = "it needs a timer as the trigger. To notice that other events stop, use throttle.missing_for";
+        return Err(invalid("expect", text));
+    }
+    check_window(expect.success_within).map_err(|error| invalid("expect", &error.to_string()))
 }
 
 fn field<T: DeserializeOwned>(rule: &Object, name: &str) -> Result<Option<T>> {
