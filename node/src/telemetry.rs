@@ -29,6 +29,8 @@ pub struct Telemetry {
     services: Arc<Services>,
     group: RaftGroup,
     store_sampled_at: Mutex<Option<Instant>>,
+    /// The latest sample of the gauges of scheduled jobs, as text.
+    schedules: Mutex<String>,
 }
 
 /// Returns the observer that records the metrics and spans of executions. Also returns the exporter of the spans, if a
@@ -55,7 +57,7 @@ impl Telemetry {
         metrics::gauge!("squall_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
         let token = config.metrics_token.as_ref().map(|token| token.reveal().to_owned());
         let (services, store_sampled_at) = (services.clone(), Mutex::default());
-        Self { registry, token, readiness, services, group, store_sampled_at }
+        Self { registry, token, readiness, services, group, store_sampled_at, schedules: Mutex::default() }
     }
 
     async fn sample_store(&self) {
@@ -65,8 +67,15 @@ impl Telemetry {
             if let Err(error) = telemetry::sample_waiting(&self.services).await {
                 tracing::debug!(%error, "waiting executions can't be counted");
             }
+            if let Err(error) = telemetry::sample_outbox(&self.services).await {
+                tracing::debug!(%error, "unsent messages can't be counted");
+            }
             if let Err(error) = telemetry::sample_abandoned(&self.services).await {
                 tracing::debug!(%error, "abandoned executions can't be counted");
+            }
+            match telemetry::render_schedules(&self.services).await {
+                Ok(text) => *self.schedules.lock().await = text,
+                Err(error) => tracing::debug!(%error, "scheduled jobs can't be read"),
             }
         }
     }
@@ -91,7 +100,7 @@ impl Metrics for Telemetry {
         let _ = timeout(STORE_TIMEOUT, self.sample_store()).await;
         // A panic in there must not fail the scrape.
         let _ = tokio::task::spawn_blocking(telemetry::sample_process).await;
-        self.registry.render()
+        self.registry.render() + self.schedules.lock().await.as_str()
     }
 
     fn token(&self) -> Option<&str> {

@@ -11,8 +11,8 @@ use crate::fence_observer::FenceObserver;
 use domain::{DomainError, Parts, Rbac, Services, Settings};
 use model::rule::key::{EventRef, Firing};
 use model::{
-    AuditEntry, BulkOperation, ChatMessage, Collection, ConfigDuration, EnforcedRule, EnforcementStatus, Execution,
-    GarbageClock, Id, InstanceStatus, KeyValue, Object, OutputChunk, OutputType, Resource, ResourceSnapshot,
+    AuditEntry, BulkOperation, Collection, ConfigDuration, EnforcedRule, EnforcementStatus, Execution, GarbageClock,
+    Id, InstanceStatus, KeyValue, Object, OutboxMessage, OutputChunk, OutputType, Resource, ResourceSnapshot,
     ResultValue, RuleEnforcement, RuleKey, Scope, Status, Timestamp, Token, TriggerInstance, Versioned,
 };
 use parking_lot::Mutex;
@@ -82,6 +82,7 @@ async fn instance(bench: &Bench, status: InstanceStatus, at: Timestamp) -> Id {
         check_at: (!processed).then_some(at),
         failure_reason: None,
         caused_by: None,
+        only_rule: None,
         team: None,
     };
     bench.services.store.insert(&instance).await.unwrap();
@@ -146,7 +147,7 @@ async fn only_what_is_over_and_old_goes() {
         }))
         .unwrap();
         bench.services.store.insert(&entry).await.unwrap();
-        let to_chat = ChatMessage::reply_to(&age.as_secs().to_string(), Object::new(), now.saturating_sub(age));
+        let to_chat = OutboxMessage::reply_to(&age.as_secs().to_string(), Object::new(), now.saturating_sub(age));
         bench.services.store.insert(&to_chat).await.unwrap();
         for check_at in [None, Some(now)] {
             let operation: BulkOperation = serde_json::from_value(json!({
@@ -157,6 +158,11 @@ async fn only_what_is_over_and_old_goes() {
             bench.services.store.insert(&operation).await.unwrap();
         }
     }
+    for at in [now.saturating_sub(3 * DAY), now.saturating_sub(8 * DAY)] {
+        let failure = Some(model::outbox::DeliveryFailure { reason: "refused".to_owned(), at, retry_at: None });
+        let message = OutboxMessage::reply_to(&at.to_string(), Object::new(), at);
+        bench.services.store.insert(&OutboxMessage { is_done: true, failure, ..message }).await.unwrap();
+    }
     key(&bench, "past", Some(now.saturating_sub(DAY))).await;
     key(&bench, "future", Some(now.saturating_add(DAY))).await;
     key(&bench, "forever", None).await;
@@ -164,9 +170,10 @@ async fn only_what_is_over_and_old_goes() {
     let role = Role::start(|cancel| run_garbage_collector(bench.services.clone(), settings(), lease(1), cancel));
     eventually("tokens, the last", || async { (bench.total::<Token>().await == 1).then_some(()) }).await;
     eventually("the audit log after them", || async { (bench.total::<AuditEntry>().await == 1).then_some(()) }).await;
-    eventually("then messages", || async { (bench.total::<ChatMessage>().await == 1).then_some(()) }).await;
+    eventually("then messages", || async { (bench.total::<OutboxMessage>().await == 2).then_some(()) }).await;
     // One of them is old and has ended.
     eventually("then operations", || async { (bench.total::<BulkOperation>().await == 3).then_some(()) }).await;
+    assert_eq!(bench.total::<OutboxMessage>().await, 2, "undelivered messages stay for a week");
     eventually("keys, beside them", || async { (bench.total::<KeyValue>().await == 2).then_some(()) }).await;
     role.stop().await;
 
@@ -570,12 +577,14 @@ async fn what_unfinished_work_needs_stays() {
         key.state.queue.extend((nth % 10 < 7).then_some(Firing { last, earlier: Vec::new(), count: 1 }));
     }
     bench.store.insert(&key).await.unwrap();
-    let message = ChatMessage::reply_to("old", Object::new(), now.saturating_sub(3 * DAY));
+    let message = OutboxMessage::reply_to("old", Object::new(), now.saturating_sub(3 * DAY));
     bench.store.insert(&message).await.unwrap();
 
     let _role = Role::start(|cancel| run_garbage_collector(bench.services.clone(), settings(), lease(1), cancel));
-    eventually("messages go, after the history", || async { (bench.total::<ChatMessage>().await == 0).then_some(()) })
-        .await;
+    eventually("messages go, after the history", || async {
+        (bench.total::<OutboxMessage>().await == 0).then_some(())
+    })
+    .await;
     for (needed, over) in families[0].iter().zip(&families[1]) {
         assert!(is_gone(&bench, needed).await.is_none() && is_gone(&bench, over).await.is_some());
     }

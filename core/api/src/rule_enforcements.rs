@@ -146,8 +146,11 @@ pub struct RulesActivity {
 pub struct RuleActivity {
     /// Number of executions that the rule started on each day, the earliest first.
     pub fired: Vec<u64>,
-    /// Number of its failures on each day.
+    /// Number of times on each day that it couldn't start its action.
     pub failed: Vec<u64>,
+    /// Number of each day's executions that failed, up to the latest 10,000. Absent if the caller may not list executions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed_runs: Option<Vec<u64>>,
     /// Time of its latest enforcement.
     pub last: Option<Timestamp>,
 }

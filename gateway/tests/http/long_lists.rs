@@ -27,6 +27,7 @@ async fn fill(server: &Server, count: usize, size: usize) -> Vec<Id> {
             check_at: None,
             failure_reason: None,
             caused_by: None,
+            only_rule: None,
             team: None,
         };
         ids.push(instance.id);

@@ -490,6 +490,7 @@ async fn events_of_others_are_not_shown_to_isolated_users() {
             check_at: None,
             failure_reason: None,
             caused_by: None,
+            only_rule: None,
             team: None,
         };
         server.insert(&instance).await;

@@ -21,6 +21,7 @@ async fn chain(server: &Server, tag: Option<&str>) -> (TriggerInstance, Executio
         check_at: None,
         failure_reason: None,
         caused_by: None,
+        only_rule: None,
         team: None,
     };
     server.insert(&instance).await;
@@ -163,6 +164,7 @@ async fn pages_go_on_to_the_last_trace() {
             check_at: None,
             failure_reason: None,
             caused_by: None,
+            only_rule: None,
             team: None,
         };
         server.insert(&instance).await;

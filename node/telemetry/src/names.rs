@@ -135,6 +135,9 @@ const METRICS: &[Metric] = &[
         &["queue"],
         "Jobs that were enqueued again because their first message was lost or late.",
     ),
+    gauge("squall_messages_oldest_wait_seconds", &[], "Time for which the oldest message in the outbox has waited."),
+    gauge("squall_messages_undelivered", &[], "Messages that were given up, and not retried or dismissed since."),
+    gauge("squall_messages_waiting", &[], "Notifications and chat messages that wait in the outbox."),
     counter(
         "squall_metrics_series_refused_total",
         &[],
@@ -185,6 +188,16 @@ const METRICS: &[Metric] = &[
     histogram("squall_rule_seconds", &[], "Time from an event's occurrence until its rules were processed."),
     gauge("squall_rules_suspended", &[], "Rules that exceeded their rate and have to be resumed."),
     gauge("squall_runner_free_slots", &[], "Additional actions that this node can start now; 0 while it is cordoned."),
+    gauge(
+        "squall_schedule_last_duration_seconds",
+        &["rule", "action"],
+        "Duration of a scheduled job's last successful run; absent if none of its last 20 succeeded.",
+    ),
+    gauge(
+        "squall_schedule_last_success_timestamp_seconds",
+        &["rule", "action"],
+        "Time at which a scheduled job last succeeded; 0 before its first success.",
+    ),
     gauge(
         "squall_secret_source_up",
         &["source"],

@@ -64,14 +64,7 @@ impl BoundedRecorder {
         let builder = PrometheusBuilder::new().set_buckets(&BOUNDS).expect("there are bounds");
         let inner = builder.build_recorder();
         let registry = Registry(inner.handle());
-        for metric in names::all() {
-            let (name, help) = (KeyName::from(metric.name), SharedString::from(metric.help));
-            match metric.kind {
-                Kind::Counter => inner.describe_counter(name, None, help),
-                Kind::Gauge => inner.describe_gauge(name, None, help),
-                Kind::Histogram => inner.describe_histogram(name, None, help),
-            }
-        }
+        describe_all(&inner);
         // An alert on a counter that rises misses the first event if the counter begins with it.
         metrics::with_local_recorder(&inner, || {
             for metric in names::all().filter(|metric| metric.labels.is_empty()) {
@@ -101,6 +94,17 @@ impl BoundedRecorder {
             self.rejected.increment(1);
         }
         is_accepted
+    }
+}
+
+pub(crate) fn describe_all(recorder: &PrometheusRecorder) {
+    for metric in names::all() {
+        let (name, help) = (KeyName::from(metric.name), SharedString::from(metric.help));
+        match metric.kind {
+            Kind::Counter => recorder.describe_counter(name, None, help),
+            Kind::Gauge => recorder.describe_gauge(name, None, help),
+            Kind::Histogram => recorder.describe_histogram(name, None, help),
+        }
     }
 }
 

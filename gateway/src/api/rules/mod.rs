@@ -1,6 +1,7 @@
 //! Rules.
 
 mod brakes;
+mod schedules;
 mod types;
 
 use std::sync::Arc;
@@ -29,6 +30,7 @@ use crate::routes::routes_of;
 pub fn routes() -> Vec<Route> {
     let mut routes = routes_of![ListRules, CreateRule, ListRuleViews, GetRuleView, GetRule, UpdateRule, DeleteRule];
     routes.extend(brakes::routes());
+    routes.extend(schedules::routes());
     routes.extend(types::routes());
     routes
 }

@@ -30,6 +30,9 @@ impl<'a> Audience<'a> {
     }
 
     pub fn includes(&self, rule: &Rule) -> bool {
+        if self.instance.only_rule.is_some_and(|only| only != rule.id) {
+            return false;
+        }
         let Some(team) = self.teams.of_pack(&rule.pack) else { return !is_only_for_team(self.instance) };
         self.trigger.as_ref().is_some_and(|trigger| {
             owner_of(&self.teams, trigger, self.instance).reaches(&team.name)

@@ -24,14 +24,14 @@ const LAST_YEAR: u32 = 9999;
 /// has no gap.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Cron {
-    year: Field,
-    month: Field,
-    day: Field,
-    week: Field,
-    weekday: Field,
-    hour: Field,
-    minute: Field,
-    second: Field,
+    pub(super) year: Field,
+    pub(super) month: Field,
+    pub(super) day: Field,
+    pub(super) week: Field,
+    pub(super) weekday: Field,
+    pub(super) hour: Field,
+    pub(super) minute: Field,
+    pub(super) second: Field,
     zone: Tz,
     /// Fixed hours fire both times, too.
     pub(super) repeats_fixed_hours: bool,

@@ -11,6 +11,7 @@ mod cursor;
 mod date;
 mod error;
 mod field;
+mod words;
 pub(crate) mod zone;
 
 use std::time::Duration;
@@ -22,7 +23,7 @@ pub use cron::Cron;
 pub use crontab::{CRONTAB, has_long_step};
 pub use cursor::TimerCursor;
 pub use error::{CronError, TimerError};
-pub use zone::local as local_zone;
+pub use zone::{from_parameters as zone_of, local as local_zone};
 
 use crate::resource::Object;
 use crate::time::Timestamp;
@@ -62,6 +63,16 @@ pub fn check(type_ref: &str, parameters: &Object) -> Result<(), TimerError> {
 pub fn warning(type_ref: &str, parameters: &Object) -> Option<String> {
     let date = parameters.get("date").and_then(Value::as_str).filter(|_| type_ref == DATE)?;
     date::zone_warning(date, zone::from_parameters(parameters).ok()?)
+}
+
+/// Returns the payload of a tick that fires at this time.
+pub fn payload(now: Timestamp) -> Value {
+    let at = now.to_datetime();
+    // As Python prints an aware `datetime`.
+    let format =
+        if at.timestamp_subsec_micros() == 0 { "%Y-%m-%d %H:%M:%S+00:00" } else { "%Y-%m-%d %H:%M:%S%.6f+00:00" };
+    // `schedule` is always null, as in StackStorm, which reads it from a parameter that the schema forbids.
+    serde_json::json!({"executed_at": at.format(format).to_string(), "schedule": null})
 }
 
 impl Schedule {

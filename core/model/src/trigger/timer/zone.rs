@@ -18,7 +18,7 @@ const LAST_CHANGE: i64 = 4_133_980_800;
 pub(super) const MAX_OFFSET_CHANGE_SECONDS: i64 = 26 * 3600;
 
 /// Returns the time zone named by the parameters, or the host's.
-pub(super) fn from_parameters(parameters: &Object) -> Result<Tz, TimerError> {
+pub fn from_parameters(parameters: &Object) -> Result<Tz, TimerError> {
     match parameters.get("timezone") {
         None | Some(Value::Null) => Ok(local()),
         Some(Value::String(name)) => name.parse().map_err(|_| TimerError::UnknownZone(name.clone())),

@@ -1,0 +1,68 @@
+//! Scheduled jobs: the rules of timers. Reading one costs two documents, however long the history is.
+
+mod extra_tick;
+mod health;
+mod times;
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use model::trigger::timer;
+use model::{Rule, ScheduleRecord, Trigger};
+use store::{Condition, Query, StoreExt};
+
+pub use self::extra_tick::run_now;
+pub use self::health::health_of;
+pub use self::times::{active_from, times_of};
+use crate::{DomainError, Result, Services};
+
+const MAX_JOBS: usize = 20_000;
+/// Maximum number of timers in a query, and of rules in its result.
+const PAGE_SIZE: usize = 200;
+
+#[derive(Debug)]
+pub struct Job {
+    /// Without its criteria and its action's parameters, which can be large.
+    pub rule: Rule,
+    pub timer: Arc<Trigger>,
+    pub record: Option<ScheduleRecord>,
+}
+
+/// Returns the jobs whose rules meet the conditions.
+pub async fn find(services: &Services, conditions: &[Condition]) -> Result<Vec<Job>> {
+    let mut jobs = Vec::new();
+    for type_ref in timer::TYPES {
+        let timers = services.catalog.triggers_of_type(type_ref).await?;
+        for timers in timers.chunks(PAGE_SIZE) {
+            add_jobs(services, timers, conditions, &mut jobs).await?;
+        }
+    }
+    Ok(jobs)
+}
+
+async fn add_jobs(
+    services: &Services,
+    timers: &[Arc<Trigger>],
+    conditions: &[Condition],
+    jobs: &mut Vec<Job>,
+) -> Result<()> {
+    let timers: HashMap<&str, &Arc<Trigger>> = timers.iter().map(|timer| (timer.reference.as_str(), timer)).collect();
+    let mut query = Query::filter(Condition::among("trigger", timers.keys())).limit(PAGE_SIZE as u64);
+    query.conds.extend_from_slice(conditions);
+    let mut after = None;
+    while let Some(rules) = services.store.next_page::<Rule>(query.clone(), &mut after).await? {
+        if jobs.len() + rules.len() > MAX_JOBS {
+            return Err(DomainError::Invalid(format!("There are more than {MAX_JOBS} schedules. List them by pack.")));
+        }
+        let of_rules = Query::filter(Condition::IdIn(rules.iter().map(|rule| rule.id).collect()));
+        let records = services.store.find_all::<ScheduleRecord>(&of_rules).await?;
+        let mut records: HashMap<_, _> = records.into_iter().map(|record| (record.id, record.doc)).collect();
+        for mut rule in rules.into_iter().map(|rule| rule.doc) {
+            let Some(&timer) = timers.get(rule.trigger.as_str()) else { continue };
+            rule.criteria.clear();
+            rule.action.parameters.clear();
+            jobs.push(Job { record: records.remove(&rule.id), timer: Arc::clone(timer), rule });
+        }
+    }
+    Ok(())
+}
