@@ -61,8 +61,8 @@ export default defineConfig({
         codeSplitting: {
           groups: [
             { name: "libraries", test: isCommonLibrary },
-            // Otherwise, each set of pages would have a file for what only these share.
-            { name: "shared", test: /\/src\/(api|status|time|ui)\//, minShareCount: 2 },
+            // Otherwise, the first page would load a file for each part that it shares with other pages.
+            { name: "shared", tags: ["$initial"], minShareCount: 2 },
           ],
         },
       },

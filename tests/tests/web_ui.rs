@@ -60,6 +60,7 @@ browser_tests! {
     roles: "roles",
     rules: "rules",
     runbooks: "runbooks",
+    schedules: "schedules",
     seeing: "seeing",
 }
 

@@ -11,6 +11,7 @@ export const SECTIONS: Record<keyof RegisteredRouter["routesByPath"], string> = 
   "/actions/$ref": "guides/web-ui.md#actions",
   "/inquiries": "reference/inquiries.md",
   "/inquiries/$id": "reference/inquiries.md",
+  "/schedules": "guides/schedules.md",
   "/rules": "guides/web-ui.md#rules",
   "/rules/new": "reference/rules.md#fields",
   "/rules/$ref": "guides/web-ui.md#rules",

@@ -3,7 +3,6 @@ import { ActionPage } from "./actions/ActionPage.tsx";
 import { ActionsPage } from "./actions/ActionsPage.tsx";
 import { parseAuditSearch } from "./audit/search.ts";
 import { ClusterPage } from "./cluster/ClusterPage.tsx";
-import { DatastorePage } from "./datastore/DatastorePage.tsx";
 import { parseDatastoreSearch } from "./datastore/search.ts";
 import { prepareWorker } from "./designer/analysis/startWorker.ts";
 import { parseDesignerSearch } from "./designer/search.ts";
@@ -21,13 +20,7 @@ import { NotFound } from "./frame/NotFound.tsx";
 import { InquiriesPage } from "./inquiries/InquiriesPage.tsx";
 import { InquiryPage } from "./inquiries/InquiryPage.tsx";
 import { OverviewPage } from "./overview/OverviewPage.tsx";
-import { InstallationPage } from "./packs/InstallationPage.tsx";
-import { PackPage } from "./packs/PackPage.tsx";
-import { PacksPage } from "./packs/PacksPage.tsx";
 import { parsePackSearch, parsePacksSearch } from "./packs/search.ts";
-import { NewPolicyPage } from "./policies/NewPolicyPage.tsx";
-import { PoliciesPage } from "./policies/PoliciesPage.tsx";
-import { PolicyPage } from "./policies/PolicyPage.tsx";
 import { RerunPage } from "./rerun/RerunPage.tsx";
 import { parseRerunSearch } from "./rerun/search.ts";
 import { NewRulePage, RulePage } from "./rules/RulePage.tsx";
@@ -35,7 +28,6 @@ import { RulesPage } from "./rules/RulesPage.tsx";
 import { parseNewRuleSearch, parseRuleSearch, parseRulesSearch } from "./rules/search.ts";
 import { SensorPage } from "./sensors/SensorPage.tsx";
 import { SensorsPage } from "./sensors/SensorsPage.tsx";
-import { WebhooksPage } from "./webhooks/WebhooksPage.tsx";
 import { WorkflowsPage } from "./workflows/WorkflowsPage.tsx";
 
 const root = createRootRoute({ component: App, notFoundComponent: NotFound });
@@ -101,6 +93,16 @@ const inquiryRoute = createRoute({
   component: InquiryPage,
 });
 
+const schedulesRoute = createRoute({
+  getParentRoute: () => root,
+  path: "/schedules",
+  validateSearch: (search: Record<string, unknown>): { q?: string; state?: string } => ({
+    ...parseText(search),
+    ...(search.state ? { state: String(search.state) } : {}),
+  }),
+  component: lazyRouteComponent(() => import("./schedules/SchedulesPage.tsx"), "SchedulesPage"),
+});
+
 const rulesRoute = createRoute({
   getParentRoute: () => root,
   path: "/rules",
@@ -152,41 +154,45 @@ const webhooksRoute = createRoute({
   getParentRoute: () => root,
   path: "/webhooks",
   validateSearch: parseText,
-  component: WebhooksPage,
+  component: lazyRouteComponent(() => import("./webhooks/WebhooksPage.tsx"), "WebhooksPage"),
 });
+
+const packPages = () => import("./packs/pages.ts");
 
 const packsRoute = createRoute({
   getParentRoute: () => root,
   path: "/packs",
   validateSearch: parsePacksSearch,
-  component: PacksPage,
+  component: lazyRouteComponent(packPages, "PacksPage"),
 });
 
 const installationRoute = createRoute({
   getParentRoute: () => root,
   path: "/packs/installation/$id",
-  component: InstallationPage,
+  component: lazyRouteComponent(packPages, "InstallationPage"),
 });
 
 const packRoute = createRoute({
   getParentRoute: () => root,
   path: "/packs/$ref",
   validateSearch: parsePackSearch,
-  component: PackPage,
+  component: lazyRouteComponent(packPages, "PackPage"),
 });
 
 const datastoreRoute = createRoute({
   getParentRoute: () => root,
   path: "/datastore",
   validateSearch: parseDatastoreSearch,
-  component: DatastorePage,
+  component: lazyRouteComponent(() => import("./datastore/DatastorePage.tsx"), "DatastorePage"),
 });
+
+const policyPages = () => import("./policies/pages.ts");
 
 const policiesRoute = createRoute({
   getParentRoute: () => root,
   path: "/policies",
   validateSearch: parseText,
-  component: PoliciesPage,
+  component: lazyRouteComponent(policyPages, "PoliciesPage"),
 });
 
 const newPolicyRoute = createRoute({
@@ -194,13 +200,13 @@ const newPolicyRoute = createRoute({
   path: "/policies/new",
   validateSearch: ({ action }: Record<string, unknown>): { action?: string } =>
     action ? { action: String(action) } : {},
-  component: NewPolicyPage,
+  component: lazyRouteComponent(policyPages, "NewPolicyPage"),
 });
 
 const policyRoute = createRoute({
   getParentRoute: () => root,
   path: "/policies/$ref",
-  component: PolicyPage,
+  component: lazyRouteComponent(policyPages, "PolicyPage"),
 });
 
 const sensorsRoute = createRoute({
@@ -333,6 +339,7 @@ export function createAppRouter() {
       actionRoute,
       inquiriesRoute,
       inquiryRoute,
+      schedulesRoute,
       rulesRoute,
       newRuleRoute,
       ruleRoute,

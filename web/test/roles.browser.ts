@@ -70,7 +70,16 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
     page.getByRole("navigation", { name: "Pages" }).getByRole("listitem").getByRole("link");
 
   const seenByAll = ["Overview", "Executions", "Datastore", "Cluster"];
-  const seenByObservers = ["Inquiries", "Rules", "Events", "Packs", "Policies", "Sensors", "Access"];
+  const seenByObservers = [
+    "Inquiries",
+    "Schedules",
+    "Rules",
+    "Events",
+    "Packs",
+    "Policies",
+    "Sensors",
+    "Access",
+  ];
 
   it.each([
     ["olga", [...seenByAll, ...seenByObservers, "Actions", "Workflows", "Webhooks"]],

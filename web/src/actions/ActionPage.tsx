@@ -8,12 +8,13 @@ import { namedParameters } from "../api/raw.ts";
 import { executionQuery } from "../execution/queries.ts";
 import { fixedOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
-import { useActionPermissions, useCan, useCanEdit } from "../permissions.ts";
+import { uidOf, useActionPermissions, useCan, useCanEdit, usePermissions } from "../permissions.ts";
 import { ActionPolicies } from "../policies/ActionPolicies.tsx";
 import { PoolSelect } from "../pools/PoolSelect.tsx";
+import { ActionSchedules } from "../schedules/ActionSchedules.tsx";
 import { useSession } from "../session.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
-import { parseSpan } from "../time/format.ts";
+import { duration, parseSpan } from "../time/format.ts";
 import { Time } from "../time/Time.tsx";
 import { blockingError } from "../ui/blockingError.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
@@ -75,6 +76,7 @@ export function ActionPage(): ReactNode {
             <Icon name={canEdit ? "edit" : "workflows"} /> {canEdit ? "Edit" : "View workflow"}
           </Link>
         )}
+        {!isRunbook && permissions.canRun && !action.data.internal && <AddSchedule action={ref} />}
         <p>{action.data.description}</p>
       </header>
       {!action.data.enabled && <Notice title="This action is disabled" />}
@@ -92,6 +94,7 @@ export function ActionPage(): ReactNode {
       )}
       {action.data.enabled && !permissions.canRun && <p>You can view this action, but not run it.</p>}
       <div className="beside">
+        <ActionSchedules action={ref} />
         <Recent action={ref} from={from} />
         {!isRunbook && <ActionPolicies action={ref} />}
         {!isRunbook && <UsedBy action={ref} />}
@@ -99,6 +102,18 @@ export function ActionPage(): ReactNode {
       </div>
       {!isRunbook && <Source action={action.data} />}
     </div>
+  );
+}
+
+function AddSchedule({ action }: { action: string }): ReactNode {
+  const rules = [action, "default.new"];
+  const allowed = usePermissions(rules.map(ref => ({ permission: "rule_create", uid: uidOf("rule", ref) })));
+  return (
+    allowed?.includes(true) && (
+      <Link className="button" to="/rules/new" search={{ type: "core.st2.CronTimer", action }}>
+        <Icon name="clock" /> Add schedule
+      </Link>
+    )
   );
 }
 
@@ -219,6 +234,7 @@ function Recent({ action, from }: { action: string; from: string | undefined }):
             >
               <StatusIcon status={row.status} label />
               <span>{row.about || "No parameters"}</span>
+              {row.ended !== null && <small title="Duration">{duration(row.ended - row.started)}</small>}
               <Time at={row.started} />
             </Link>
           </li>

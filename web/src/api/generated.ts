@@ -1353,6 +1353,66 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/outbox": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the messages that have failed or are overdue.
+         * @description Needs: The permission `pack_list`.
+         */
+        get: operations["get_outbox"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/outbox/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Stop sending and reporting a message.
+         * @description Needs: The permission `action_execute`.
+         */
+        delete: operations["delete_outbox_id"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/outbox/{id}/retry": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Send an undelivered message again.
+         * @description Needs: The permission `action_execute`.
+         */
+        post: operations["post_outbox_id_retry"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/packs": {
         parameters: {
             query?: never;
@@ -2157,6 +2217,66 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/routes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the routes for notifications.
+         * @description Needs: The permission `pack_list`.
+         */
+        get: operations["get_routes"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/routes/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a route.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_routes_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/routes/{ref}/test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Send a sample message through a route.
+         * @description Needs: The permission `action_execute`.
+         */
+        post: operations["post_routes_ref_test"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/ruleenforcements": {
         parameters: {
             query?: never;
@@ -2531,6 +2651,46 @@ export interface paths {
          */
         put: operations["put_runnertypes_name"];
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/schedules": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List scheduled jobs, failing and late ones first.
+         * @description Needs: The permission `rule_list`.
+         */
+        get: operations["get_schedules"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/schedules/{ref}/run": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Run a scheduled job now. Also requires the permission to run its action.
+         * @description Needs: The permission `rule_mute`.
+         */
+        post: operations["post_schedules_ref_run"];
         delete?: never;
         options?: never;
         head?: never;
@@ -4004,6 +4164,9 @@ export interface components {
             kind: components["schemas"]["PackResourceKind"];
             ref: string;
         };
+        ChatRoute: {
+            channel: string;
+        };
         /** @description A permitted value of a parameter. */
         Choice: {
             /** @description A string, a number or a boolean. */
@@ -4557,6 +4720,11 @@ export interface components {
              */
             item: number | null;
         };
+        /** @description The condition that each tick of a timer's rule has to meet. A tick that doesn't is late. */
+        Expectation: {
+            /** @description Time from the tick until its run must have succeeded. */
+            success_within: string;
+        };
         ExportedPack: {
             pack: string;
             /** @description Without compiled Python and the files of git. */
@@ -4862,6 +5030,14 @@ export interface components {
             /** @description The result as JSON text; of a large one only its beginning, as `preview`. */
             result: string;
         };
+        MailRoute: {
+            url: string;
+            username?: string | null;
+            password?: string | null;
+            from: string;
+            to: string[];
+            ca_cert?: string | null;
+        };
         /**
          * @description Kinds of resources that a manifest lists.
          * @enum {string}
@@ -5116,7 +5292,7 @@ export interface components {
          * @description Kind of a resource that a pack's file defines.
          * @enum {string}
          */
-        PackResourceKind: "pack" | "config_schema" | "trigger" | "sensor" | "action" | "rule" | "alias" | "policy" | "webhook";
+        PackResourceKind: "pack" | "config_schema" | "trigger" | "sensor" | "action" | "rule" | "alias" | "policy" | "webhook" | "route";
         /** @description The current revision of a pack, or a former one that is still stored. */
         PackRevision: {
             /** @description Hash of the content. */
@@ -5446,6 +5622,11 @@ export interface components {
              * @description Settings of webhooks; absent if there are none.
              */
             webhooks?: number | null;
+            /**
+             * Format: uint
+             * @description Absent if there are none.
+             */
+            routes?: number | null;
         };
         /** @description Number of registered resources of each kind that was processed. */
         RegisteredPacks: {
@@ -5474,6 +5655,11 @@ export interface components {
              * @description Settings of webhooks; absent if there are none.
              */
             webhooks?: number | null;
+            /**
+             * Format: uint
+             * @description Absent if there are none.
+             */
+            routes?: number | null;
             changes?: components["schemas"]["ResourceChanges"] | null;
             warnings?: string[] | null;
         };
@@ -5591,6 +5777,58 @@ export interface components {
              */
             changed: number;
         };
+        /** @description A route. Its templates aren't rendered, and its credentials are always masked. */
+        Route: {
+            id: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            /** @default true */
+            enabled: boolean;
+            mail?: components["schemas"]["MailRoute"] | null;
+            webhook?: components["schemas"]["WebhookRoute"] | null;
+            chat?: components["schemas"]["ChatRoute"] | null;
+            /** @default [] */
+            events: components["schemas"]["RouteEvent"][];
+            /**
+             * @description Packs whose events the route reports besides those of its own.
+             * @default []
+             */
+            packs: components["schemas"]["NamePattern"][];
+            /**
+             * @description The only actions whose events the route reports; empty for all.
+             * @default []
+             */
+            actions: components["schemas"]["NamePattern"][];
+            /**
+             * @description Minimum time between messages about a job that keeps failing.
+             * @default 4h
+             */
+            remind_every: string;
+            /** @default  */
+            metadata_file: string;
+            /** @description The recipients, the webhook's server or the channel. */
+            destination: string;
+            /** Format: uint64 */
+            waiting: number;
+            /**
+             * Format: uint64
+             * @description Messages that were given up.
+             */
+            undelivered: number;
+            last_error: string | null;
+        };
+        /**
+         * @description An event that a route can report.
+         * @enum {string}
+         */
+        RouteEvent: "failed" | "recovered" | "late" | "approval";
+        RouteTest: {
+            delivered: boolean;
+            /** @description The reason why the sample wasn't delivered. */
+            error?: string | null;
+        };
         /** @description A rule, which runs an action for each matching trigger instance. */
         Rule: {
             id: string;
@@ -5619,6 +5857,7 @@ export interface components {
             throttle?: components["schemas"]["Throttle"] | null;
             /** @description Rate of executions above which the rule is suspended. */
             max_rate?: components["schemas"]["Rate"] | null;
+            expect?: components["schemas"]["Expectation"] | null;
             action: components["schemas"]["RuleAction"];
             enabled: boolean;
             /** @description Its `user` is the one who last wrote the rule through the API. */
@@ -5641,8 +5880,10 @@ export interface components {
         RuleActivity: {
             /** @description Number of executions that the rule started on each day, the earliest first. */
             fired: number[];
-            /** @description Number of its failures on each day. */
+            /** @description Number of times on each day that it couldn't start its action. */
             failed: number[];
+            /** @description Number of each day's executions that failed, up to the latest 10,000. Absent if the caller may not list executions. */
+            failed_runs?: number[] | null;
             /** @description Time of its latest enforcement. */
             last: string | null;
         };
@@ -5849,6 +6090,82 @@ export interface components {
             output_schema: {
                 [key: string]: unknown;
             };
+        };
+        /** @description A rule whose trigger is a timer. */
+        Schedule: {
+            /** @description Id of the rule. */
+            id: string;
+            /** @description Ref of the rule. */
+            ref: string;
+            pack: string;
+            description?: string | null;
+            /** @description Ref of the action. */
+            action: string;
+            /** @description The rule's `expect.success_within`. */
+            success_within?: string | null;
+            /**
+             * @description The latest 20 ticks, oldest first. If the caller may not view the job's executions, they are absent, and so is all
+             *     that derives from them.
+             */
+            runs?: components["schemas"]["ScheduledRun"][] | null;
+            /** @description The schedule in words, such as `at 03:00 on weekdays`. */
+            schedule: string;
+            /** @description IANA name of the timer's time zone. */
+            timezone: string;
+            /** @description Time of the next run; for a muted job, of the first one after the mute. */
+            next_time?: string | null;
+            /** @description The first run in each quarter of an hour of the next 24 hours, in seconds after `next_time`. */
+            upcoming: number[];
+            state: components["schemas"]["ScheduleState"];
+            /** @description Why the job is failing, late or unstable. */
+            cause?: string | null;
+            /** @description Id of the execution that `cause` is about. */
+            execution?: string | null;
+            /** @description End of the last successful run. */
+            last_success?: string | null;
+            /**
+             * Format: uint64
+             * @description Duration of the last successful run among `runs`.
+             */
+            duration_ms?: number | null;
+            /**
+             * Format: uint64
+             * @description Median duration of the successful runs before it.
+             */
+            usual_duration_ms?: number | null;
+            /** @description The last successful run took more than twice as long as usual, and at least a second longer. */
+            is_slow: boolean;
+            may_run: boolean;
+            may_mute: boolean;
+            may_edit: boolean;
+        };
+        /** @description Result of running a job outside of its schedule. */
+        ScheduleStart: {
+            /** @description Id of the extra tick. */
+            trigger_instance: string;
+            /** @description As in rule enforcements; also `suppressed` if the criteria don't match, and `deferred` while the tick is queued. */
+            status: components["schemas"]["EnforcementStatus"];
+            execution?: string | null;
+            /** @description The result in words. */
+            message: string;
+        };
+        /**
+         * @description State of a job, in the order of the list. An `unstable` job has succeeded, but failed at least two of its last ten
+         *     runs. A `scheduled` one has no outcome that the caller can see, and one that has `ended` has no further run.
+         * @enum {string}
+         */
+        ScheduleState: "failing" | "late" | "suspended" | "unstable" | "ok" | "scheduled" | "muted" | "ended" | "disabled";
+        /** @description The outcome of a tick. */
+        ScheduledRun: {
+            /** @description Time at which it was due. */
+            at: string;
+            outcome: components["schemas"]["TickOutcome"];
+            execution?: string | null;
+            /** Format: uint64 */
+            duration_ms?: number | null;
+            cause?: string | null;
+            /** @description It didn't succeed within the expected time. */
+            is_late: boolean;
         };
         /**
          * @description `st2kv.system` or `st2kv.user`.
@@ -6142,6 +6459,11 @@ export interface components {
             within?: string | null;
             missing_for?: string | null;
         };
+        /**
+         * @description State of the run that a tick asks for.
+         * @enum {string}
+         */
+        TickOutcome: "waiting" | "running" | "succeeded" | "failed" | "canceled" | "not_started" | "skipped" | "muted" | "missed";
         /** @description A trigger that fires on a schedule. */
         Timer: {
             id: string;
@@ -6371,6 +6693,22 @@ export interface components {
             /** @enum {string} */
             state: "unknown";
         };
+        /** @description A message that has failed, or has waited for more than a minute. */
+        UnsentMessage: {
+            id: string;
+            created_at: string;
+            status: components["schemas"]["UnsentStatus"];
+            /** @description Null for replies and announcements in the chat. */
+            route: string | null;
+            /** @description The route, or the channel of the chat. */
+            receiver: string;
+            /** @description Null for replies and announcements, and unless the caller may send messages through the route. */
+            subject: string | null;
+            /** @description Reason why the last attempt failed. Null before the first attempt. */
+            error: string | null;
+        };
+        /** @enum {string} */
+        UnsentStatus: "waiting" | "undelivered";
         /** @description Outcome of a request to change an execution's status. Both have status 200, as StackStorm's clients expect. */
         UpdateOutcome: components["schemas"]["Execution"] | {
             faultstring: string;
@@ -6481,10 +6819,26 @@ export interface components {
          */
         WaitReason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | "time" | "signal" | "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner" | "secret" | "choices";
         /**
+         * @description The body that a webhook expects.
+         * @enum {string}
+         */
+        WebhookFormat: "json" | "slack" | "teams" | "pagerduty";
+        /**
          * @description Body of the response to an accepted delivery: that of the event, or none.
          * @enum {string}
          */
         WebhookResponse: "echo" | "empty";
+        WebhookRoute: {
+            url: string;
+            /** @default json */
+            format: components["schemas"]["WebhookFormat"];
+            routing_key?: string | null;
+            /** @default {} */
+            headers: {
+                [key: string]: string;
+            };
+            ca_cert?: string | null;
+        };
         /**
          * @description The system that signs a webhook's requests. With `any`, requests need a login instead.
          * @enum {string}
@@ -6714,6 +7068,7 @@ export type BulkOperation = components['schemas']['BulkOperation'];
 export type ChangedCollection = components['schemas']['ChangedCollection'];
 export type ChangedFile = components['schemas']['ChangedFile'];
 export type ChangedResource = components['schemas']['ChangedResource'];
+export type ChatRoute = components['schemas']['ChatRoute'];
 export type Choice = components['schemas']['Choice'];
 export type Choices = components['schemas']['Choices'];
 export type ClusterMember = components['schemas']['ClusterMember'];
@@ -6753,6 +7108,7 @@ export type ExecutionFilterValues = components['schemas']['ExecutionFilterValues
 export type ExecutionParameters = components['schemas']['ExecutionParameters'];
 export type ExecutionRow = components['schemas']['ExecutionRow'];
 export type ExecutionTask = components['schemas']['ExecutionTask'];
+export type Expectation = components['schemas']['Expectation'];
 export type ExportedPack = components['schemas']['ExportedPack'];
 export type ExportedTest = components['schemas']['ExportedTest'];
 export type ExpressionLanguage = components['schemas']['ExpressionLanguage'];
@@ -6781,6 +7137,7 @@ export type KeyValuePair = components['schemas']['KeyValuePair'];
 export type ListedFile = components['schemas']['ListedFile'];
 export type LiveAction = components['schemas']['LiveAction'];
 export type LiveActionEvent = components['schemas']['LiveActionEvent'];
+export type MailRoute = components['schemas']['MailRoute'];
 export type ManagedKind = components['schemas']['ManagedKind'];
 export type MappingFile = components['schemas']['MappingFile'];
 export type MissedTransition = components['schemas']['MissedTransition'];
@@ -6845,6 +7202,9 @@ export type RoleAssignment = components['schemas']['RoleAssignment'];
 export type RoleFile = components['schemas']['RoleFile'];
 export type RoleGrant = components['schemas']['RoleGrant'];
 export type RotationWalk = components['schemas']['RotationWalk'];
+export type Route = components['schemas']['Route'];
+export type RouteEvent = components['schemas']['RouteEvent'];
+export type RouteTest = components['schemas']['RouteTest'];
 export type Rule = components['schemas']['Rule'];
 export type RuleAction = components['schemas']['RuleAction'];
 export type RuleActivity = components['schemas']['RuleActivity'];
@@ -6862,6 +7222,10 @@ export type RunnableAction = components['schemas']['RunnableAction'];
 export type RunnerInfo = components['schemas']['RunnerInfo'];
 export type RunnerSnapshot = components['schemas']['RunnerSnapshot'];
 export type RunnerType = components['schemas']['RunnerType'];
+export type Schedule = components['schemas']['Schedule'];
+export type ScheduleStart = components['schemas']['ScheduleStart'];
+export type ScheduleState = components['schemas']['ScheduleState'];
+export type ScheduledRun = components['schemas']['ScheduledRun'];
 export type Scope = components['schemas']['Scope'];
 export type SecretReferenceCheck = components['schemas']['SecretReferenceCheck'];
 export type SecretReferenceChecks = components['schemas']['SecretReferenceChecks'];
@@ -6894,6 +7258,7 @@ export type TestFailure = components['schemas']['TestFailure'];
 export type TestResult = components['schemas']['TestResult'];
 export type TestStatus = components['schemas']['TestStatus'];
 export type Throttle = components['schemas']['Throttle'];
+export type TickOutcome = components['schemas']['TickOutcome'];
 export type Timer = components['schemas']['Timer'];
 export type Token = components['schemas']['Token'];
 export type TokenValidation = components['schemas']['TokenValidation'];
@@ -6914,6 +7279,8 @@ export type TriggerSnapshot = components['schemas']['TriggerSnapshot'];
 export type TriggerType = components['schemas']['TriggerType'];
 export type TriggerTypeSnapshot = components['schemas']['TriggerTypeSnapshot'];
 export type UnreportedSensor = components['schemas']['UnreportedSensor'];
+export type UnsentMessage = components['schemas']['UnsentMessage'];
+export type UnsentStatus = components['schemas']['UnsentStatus'];
 export type UpdateOutcome = components['schemas']['UpdateOutcome'];
 export type UpdatedPack = components['schemas']['UpdatedPack'];
 export type UpgradeReview = components['schemas']['UpgradeReview'];
@@ -6924,7 +7291,9 @@ export type UserOverview = components['schemas']['UserOverview'];
 export type UserSession = components['schemas']['UserSession'];
 export type Wait = components['schemas']['Wait'];
 export type WaitReason = components['schemas']['WaitReason'];
+export type WebhookFormat = components['schemas']['WebhookFormat'];
 export type WebhookResponse = components['schemas']['WebhookResponse'];
+export type WebhookRoute = components['schemas']['WebhookRoute'];
 export type WebhookSender = components['schemas']['WebhookSender'];
 export type WebhookSettings = components['schemas']['WebhookSettings'];
 export type WhileRunning = components['schemas']['WhileRunning'];
@@ -10109,6 +10478,69 @@ export interface operations {
             };
         };
     };
+    get_outbox: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the messages that have failed or are overdue. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UnsentMessage"][];
+                };
+            };
+        };
+    };
+    delete_outbox_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Stop sending and reporting a message. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    post_outbox_id_retry: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Send an undelivered message again. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     get_packs: {
         parameters: {
             query?: {
@@ -10359,7 +10791,7 @@ export interface operations {
             content: {
                 "application/json": {
                     /** @description Kinds of resources; all by default. */
-                    types?: ("all" | "runner" | "action" | "actions" | "trigger" | "triggers" | "sensor" | "sensors" | "rule" | "rules" | "rule_type" | "rule_types" | "alias" | "aliases" | "policy_type" | "policy_types" | "policy" | "policies" | "config" | "configs" | "webhook" | "webhooks")[] | null;
+                    types?: ("all" | "runner" | "action" | "actions" | "trigger" | "triggers" | "sensor" | "sensors" | "rule" | "rules" | "rule_type" | "rule_types" | "alias" | "aliases" | "policy_type" | "policy_types" | "policy" | "policies" | "config" | "configs" | "webhook" | "webhooks" | "route" | "routes")[] | null;
                     /** @description Names of packs; all by default. */
                     packs?: string[] | null;
                     /** @description Fail at the first invalid file instead of skipping it; `true` by default. */
@@ -10397,7 +10829,7 @@ export interface operations {
             content: {
                 "application/json": {
                     /** @description Kinds of resources; all by default. */
-                    types?: ("all" | "runner" | "action" | "actions" | "trigger" | "triggers" | "sensor" | "sensors" | "rule" | "rules" | "rule_type" | "rule_types" | "alias" | "aliases" | "policy_type" | "policy_types" | "policy" | "policies" | "config" | "configs" | "webhook" | "webhooks")[] | null;
+                    types?: ("all" | "runner" | "action" | "actions" | "trigger" | "triggers" | "sensor" | "sensors" | "rule" | "rules" | "rule_type" | "rule_types" | "alias" | "aliases" | "policy_type" | "policy_types" | "policy" | "policies" | "config" | "configs" | "webhook" | "webhooks" | "route" | "routes")[] | null;
                     /** @description Names of packs; all by default. */
                     packs?: string[] | null;
                     /** @description Fail at the first invalid file instead of skipping it; `true` by default. */
@@ -11588,6 +12020,85 @@ export interface operations {
             };
         };
     };
+    get_routes: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                pack?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the routes for notifications. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Route"][];
+                };
+            };
+        };
+    };
+    get_routes_ref: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a route. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Route"];
+                };
+            };
+        };
+    };
+    post_routes_ref_test: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Send a sample message through a route. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RouteTest"];
+                };
+            };
+        };
+    };
     get_ruleenforcements: {
         parameters: {
             query?: {
@@ -11885,6 +12396,9 @@ export interface operations {
                         within?: string | null;
                         missing_for?: string | null;
                     } | null;
+                    expect?: {
+                        success_within?: string | null;
+                    } | null;
                     max_rate?: {
                         executions?: number | null;
                         within?: string | null;
@@ -11962,6 +12476,9 @@ export interface operations {
                             threshold?: number | null;
                             within?: string | null;
                             missing_for?: string | null;
+                        } | null;
+                        expect?: {
+                            success_within?: string | null;
                         } | null;
                         max_rate?: {
                             executions?: number | null;
@@ -12174,6 +12691,9 @@ export interface operations {
                         threshold?: number | null;
                         within?: string | null;
                         missing_for?: string | null;
+                    } | null;
+                    expect?: {
+                        success_within?: string | null;
                     } | null;
                     max_rate?: {
                         executions?: number | null;
@@ -12409,6 +12929,56 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["RunnerType"];
+                };
+            };
+        };
+    };
+    get_schedules: {
+        parameters: {
+            query?: {
+                /** @description Pack of the rule. */
+                pack?: string;
+                /** @description Ref of the rule's action. */
+                action?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List scheduled jobs, failing and late ones first. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Schedule"][];
+                };
+            };
+        };
+    };
+    post_schedules_ref_run: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Run a scheduled job now. Also requires the permission to run its action. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScheduleStart"];
                 };
             };
         };

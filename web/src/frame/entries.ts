@@ -7,6 +7,7 @@ interface Entry {
     | "/executions"
     | "/actions"
     | "/inquiries"
+    | "/schedules"
     | "/rules"
     | "/events"
     | "/webhooks"
@@ -35,6 +36,7 @@ const ENTRIES: Entry[] = [
   { to: "/executions", icon: "executions", name: "Executions", key: "e", permission: "execution_list" },
   { to: "/actions", icon: "actions", name: "Actions", key: "a", permission: "action_list" },
   { to: "/inquiries", icon: "inquiries", name: "Inquiries", key: "i", permission: "inquiry_list" },
+  { to: "/schedules", icon: "clock", name: "Schedules", key: "t", permission: "rule_list" },
   { to: "/rules", icon: "rules", name: "Rules", key: "r", permission: "rule_list", startsGroup: true },
   { to: "/events", icon: "events", name: "Events", key: "v", permission: "trigger_list", holds: "/triggers" },
   { to: "/webhooks", icon: "link", name: "Webhooks", key: "b", permission: "webhook_list" },

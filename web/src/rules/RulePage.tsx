@@ -4,6 +4,7 @@ import { type ReactNode, useMemo } from "react";
 import { getTrigger } from "../api/events.ts";
 import type { Version } from "../api/rules.ts";
 import { preferredPack } from "../packs/preferredPack.ts";
+import { useZone } from "../time/zone.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { newRule } from "./draft.ts";
 import { Editor } from "./Editor.tsx";
@@ -33,9 +34,10 @@ export function RulePage(): ReactNode {
   );
 }
 
-/** The editor for a new rule. The address may name its trigger. */
+/** The editor for a new rule. The address may name its trigger and its action. */
 export function NewRulePage(): ReactNode {
-  const { as, trigger: ref } = newRoute.useSearch();
+  const { as, trigger: ref, type: typeRef = "", action = "" } = newRoute.useSearch();
+  const zone = useZone();
   const navigate = newRoute.useNavigate();
   const trigger = useQuery({
     queryKey: ["trigger", ref],
@@ -43,9 +45,15 @@ export function NewRulePage(): ReactNode {
     staleTime: Number.POSITIVE_INFINITY,
   });
   const stored = useMemo((): Version => {
-    const { type = "", parameters = {} } = trigger.data ?? {};
-    return { rule: { ...newRule(preferredPack()), trigger: { type, parameters } }, tag: null };
-  }, [trigger.data]);
+    // A cron timer without parameters would fire every second.
+    const initial = typeRef === "core.st2.CronTimer" ? { crontab: "0 3 * * *", timezone: zone } : {};
+    const { type = typeRef, parameters = initial } = trigger.data ?? {};
+    const rule = newRule(preferredPack());
+    return {
+      rule: { ...rule, trigger: { type, parameters }, action: { ...rule.action, ref: action } },
+      tag: null,
+    };
+  }, [trigger.data, typeRef, action, zone]);
   if (trigger.error) return <Failure error={trigger.error} retry={trigger.refetch} />;
   if (trigger.isPending) return <Skeleton />;
   return (

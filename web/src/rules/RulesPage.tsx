@@ -6,7 +6,7 @@ import { type Activity, enableRule, type RuleSummary } from "../api/rules.ts";
 import { useNextTimes } from "../events/useNextTimes.ts";
 import { usePacksFor } from "../packs/usePacksFor.ts";
 import { useCan, useChangeable } from "../permissions.ts";
-import { Time } from "../time/Time.tsx";
+import { Time, ZonedTime } from "../time/Time.tsx";
 import { ActivityBars, sum } from "../ui/ActivityBars.tsx";
 import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
@@ -139,12 +139,14 @@ function NewRule(): ReactNode {
   );
 }
 
-/** How often a rule has fired and failed lately. */
+/** How often a rule has fired lately, and how often it or its execution has failed. */
 function Fired({ activity }: { activity: Activity | null }): ReactNode {
   if (!activity) return <span className="quiet-text">No activity</span>;
-  const { fired, failed } = activity;
+  const { fired, failed_runs } = activity;
+  const good = fired.map((count, day) => count - (failed_runs?.[day] ?? 0));
+  const failed = activity.failed.map((count, day) => count + (failed_runs?.[day] ?? 0));
   const text = `${sum(fired)} fired, ${sum(failed)} failed`;
-  return <ActivityBars counts={{ good: fired, failed }} text={text} />;
+  return <ActivityBars counts={{ good, failed }} text={text} />;
 }
 
 interface LineProps {
@@ -193,7 +195,7 @@ function Line({ rule, activity, next, brake, canChange }: LineProps): ReactNode 
           {trigger && scheduleOf(trigger)}
           {enabled && next && (
             <>
-              , next <Time at={Date.parse(next)} />
+              , next <ZonedTime at={Date.parse(next)} zone={trigger?.parameters.timezone?.toString()} />
             </>
           )}
         </span>

@@ -14,11 +14,17 @@ export function parseRuleSearch({ as }: Record<string, unknown>): RuleSearch {
 export interface NewRuleSearch extends RuleSearch {
   /** Ref of the trigger to begin with. */
   trigger?: string;
+  /** Ref of a trigger type, instead of a trigger. */
+  type?: string;
+  action?: string;
 }
 
 export function parseNewRuleSearch(search: Record<string, unknown>): NewRuleSearch {
-  const { trigger } = search;
-  return { ...parseRuleSearch(search), ...(trigger ? { trigger: String(trigger) } : {}) };
+  const given = ["trigger", "type", "action"].filter(name => search[name]);
+  return {
+    ...parseRuleSearch(search),
+    ...Object.fromEntries(given.map(name => [name, String(search[name])])),
+  };
 }
 
 /** What the list of rules has in its address. */

@@ -1,8 +1,8 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useMemo } from "react";
 import { useTimeText } from "./clock.ts";
-import { duration, exact } from "./format.ts";
+import { duration, exact, zoned } from "./format.ts";
 import { useTimeStyle } from "./style.ts";
-import { useZone } from "./zone.ts";
+import { isZone, useZone } from "./zone.ts";
 
 /** A point in time, relative while it is recent unless the user wants another style. The tooltip has the exact time. */
 export function Time({ at }: { at: number }): ReactNode {
@@ -11,6 +11,18 @@ export function Time({ at }: { at: number }): ReactNode {
   const text = useTimeText(now => write(at, now, zone));
   return (
     <time dateTime={new Date(at).toISOString()} title={exact(at, zone)}>
+      {text}
+    </time>
+  );
+}
+
+/** A coming time with the name of its zone, by default the user's. The tooltip always has it in the user's zone. */
+export function ZonedTime({ at, zone }: { at: number; zone?: string | undefined }): ReactNode {
+  const own = useZone();
+  const shown = useMemo(() => (zone && isZone(zone) ? zone : own), [zone, own]);
+  const text = useTimeText(now => zoned(at, now, shown));
+  return (
+    <time dateTime={new Date(at).toISOString()} title={exact(at, own)}>
       {text}
     </time>
   );

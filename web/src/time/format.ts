@@ -77,6 +77,14 @@ function ahead(at: number, now: number, zone: string): string {
   return date(at, zone) === date(now + DAY, zone) ? `tomorrow ${time}` : moment(at, now, zone);
 }
 
+/** `14:02 UTC, in 5 min`, `03:00 Europe/Berlin, in 9 h`, and beyond a day `2026-12-24 14:02 UTC`. */
+export function zoned(at: number, now: number, zone: string): string {
+  const [left, time] = [at - now, `${clock(at, zone).slice(0, 5)} ${zone}`];
+  if (left >= DAY) return `${date(at, zone)} ${time}`;
+  if (left <= 0) return `${time}, due now`;
+  return `${time}, ${left < HOUR ? ahead(at, now, zone) : `in ${Math.round(left / HOUR)} h`}`;
+}
+
 /** The exact time in the zone and in UTC, for tooltips and for copying. */
 export function exact(at: number, zone: string): string {
   const utc = new Date(at).toISOString();

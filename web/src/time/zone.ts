@@ -6,7 +6,7 @@ const BROWSER_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";
 /** The zone in which the whole page shows its times. */
 export const zonePreference = preference("zone", BROWSER_ZONE, isZone);
 
-function isZone(name: string): boolean {
+export function isZone(name: string): boolean {
   try {
     new Intl.DateTimeFormat("en", { timeZone: name });
     return true;

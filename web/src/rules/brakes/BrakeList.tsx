@@ -8,11 +8,11 @@ import { Time } from "../../time/Time.tsx";
 import { BRAKES_KEY, brakesOf, type RuleName, useBrakes } from "./useBrakes.ts";
 import "./brakes.css";
 
-/** The suspensions and mutes of one rule or of all, each with a button that ends it. */
-export function BrakeList({ rule }: { rule?: RuleName }): ReactNode {
+/** The suspensions and mutes of some rules or of all, each with a button that ends it. */
+export function BrakeList({ among }: { among?: RuleName[] }): ReactNode {
   const { data, error } = useBrakes();
   if (!data) return error && <p className="quiet-text">Can't load mutes and suspensions: {error.message}</p>;
-  const { mutes, suspensions } = rule ? brakesOf(data, rule) : data;
+  const { mutes, suspensions } = among ? brakesOf(data, ...among) : data;
   if (mutes.length + suspensions.length === 0) return null;
   return (
     <ul className="brakes" aria-label="Mutes and suspensions">

@@ -22,7 +22,12 @@ export function MuteButton({ rule }: { rule: Rule }): ReactNode {
   );
 }
 
-function MuteDialog({ rule, onClose }: { rule: Rule; onClose: () => void }): ReactNode {
+interface DialogProps {
+  rule: Pick<Rule, "ref" | "key">;
+  onClose: () => void;
+}
+
+export function MuteDialog({ rule, onClose }: DialogProps): ReactNode {
   const client = useQueryClient();
   const [duration, setDuration] = useState("2h");
   const [reason, setReason] = useState("");

@@ -18,11 +18,13 @@ export function useBrakes() {
   });
 }
 
-/** Returns those that apply to a rule. */
-export function brakesOf({ mutes, suspensions }: Brakes, { ref, pack }: RuleName): Brakes {
+/** Returns those that apply to any of the rules. */
+export function brakesOf({ mutes, suspensions }: Brakes, ...rules: RuleName[]): Brakes {
   return {
-    mutes: mutes.filter(mute => (mute.rule ?? ref) === ref && (mute.pack ?? pack) === pack),
-    suspensions: suspensions.filter(suspension => suspension.rule === ref),
+    mutes: mutes.filter(mute =>
+      rules.some(({ ref, pack }) => (mute.rule ?? ref) === ref && (mute.pack ?? pack) === pack),
+    ),
+    suspensions: suspensions.filter(suspension => rules.some(({ ref }) => suspension.rule === ref)),
   };
 }
 
