@@ -105,6 +105,8 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         Row("… with the tasks of workflows", "teams",
             "first page of 1000000 executions of 100 teams, with tasks: member p50 # ms*administrator p50 # ms",
             "{} / {} ms"),
+        Row("list of 1,000 schedules: with 20,000 / 1,000,000 executions", "schedules",
+            "list of 1000 schedules: with 20000 executions p50 # ms*with 1000000 executions p50 # ms", "{} / {} ms"),
     ]),
     "workflows": ("load | added cost", [
         context("peak memory for a context of 10 MB: one string", "text"),

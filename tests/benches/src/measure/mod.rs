@@ -15,6 +15,7 @@ mod pack_edits;
 mod packs;
 pub mod purge;
 mod rules;
+mod schedules;
 mod storms;
 mod teams;
 mod timers;
@@ -38,7 +39,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules storms elements fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests waits validation python sensors pack-edits oversized api history teams fleet purge";
+const ALL: &str = "idle latency throughput rules storms elements fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests waits validation python sensors pack-edits oversized api history teams schedules fleet purge";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -70,6 +71,7 @@ pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: 
             }
             "history" => history::run(&bench).await?,
             "fleet" => fleet::run(&bench).await?,
+            "schedules" => schedules::run(&bench).await?,
             "teams" => teams::run(&bench).await?,
             "workflows" => workflows::run(&bench).await?,
             "workflow-cost" => workflow_cost::run(&bench, bin_dirs).await?,
