@@ -181,6 +181,9 @@ async fn system_packs_are_as_recorded() {
             let added = ours["parameters"]["body"].as_object_mut().unwrap().remove("anyOf");
             assert_eq!(added, Some(json!(["string", "object", "array", "null"].map(|kind| json!({"type": kind})))));
         }
+        if reference == "core.sendmail" {
+            assert!(ours["parameters"].as_object_mut().unwrap().remove("files").is_some());
+        }
         if reference == "packs.install" {
             let added = [
                 "keep_removed",

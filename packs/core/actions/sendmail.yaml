@@ -18,7 +18,7 @@ parameters:
     type: string
     default: stanley
   to:
-    description: Addresses in the To header, separated by commas.
+    description: Addresses in the To header, separated by commas or line breaks.
     position: 2
     required: true
     type: string
@@ -46,7 +46,13 @@ parameters:
   sudo:
     immutable: true
   attachments:
-    description: Files on the node to attach, such as /tmp/a.log,/tmp/b.log. Missing files are skipped with a warning.
+    description: Paths on the node to attach, separated by commas or line breaks. Missing files are skipped with a warning.
     position: 7
     required: false
     type: string
+  files:
+    description: Uploaded files, or files that earlier tasks wrote, to attach.
+    position: 8
+    type: array
+    items:
+      type: file

@@ -36,6 +36,10 @@ pub(super) fn check(action: &Action) -> Result<()> {
 
 /// Fails if an action takes files, and some node isn't upgraded yet.
 pub fn require_everywhere(services: &Services, action: &Action) -> Result<()> {
+    // A node registers `core` when it starts. No file can be stored, and so none passed, until all nodes support files.
+    if action.pack == "core" {
+        return Ok(());
+    }
     let feature =
         if REMOTE_RUNNERS.contains(&action.runner_type.as_str()) { Feature::REMOTE_FILES } else { Feature::FILES };
     if action.parameters.values().any(takes_files) { services.require(feature) } else { Ok(()) }
