@@ -353,6 +353,32 @@ tests:
               runbook: docs/operations/alerts.md#squallcrashloop
   - interval: 1m
     input_series:
+      - series: squall_messages_undelivered{instance="n1"}
+        values: 0x15 1x4
+    alert_rule_test:
+      - {alertname: SquallMessagesUnsent, eval_time: 14m}
+      - alertname: SquallMessagesUnsent
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Messages don't reach their receivers"
+              runbook: docs/operations/alerts.md#squallmessagesunsent
+  - interval: 1m
+    input_series:
+      - series: squall_messages_oldest_wait_seconds{instance="n1"}
+        values: 0+60x20
+    alert_rule_test:
+      - {alertname: SquallMessagesUnsent, eval_time: 14m}
+      - alertname: SquallMessagesUnsent
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Messages don't reach their receivers"
+              runbook: docs/operations/alerts.md#squallmessagesunsent
+  - interval: 1m
+    input_series:
       - series: squall_rules_suspended{instance="n1"}
         values: 0x9 1x9
     alert_rule_test:

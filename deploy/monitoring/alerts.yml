@@ -183,6 +183,13 @@ groups:
         annotations:
           summary: "Work that seems to crash nodes was given up"
           runbook: docs/operations/alerts.md#squallcrashloop
+      - alert: SquallMessagesUnsent
+        expr: max by (job) (squall_messages_undelivered) > 0 or max by (job) (squall_messages_oldest_wait_seconds) > 900
+        labels:
+          severity: warning
+        annotations:
+          summary: "Messages don't reach their receivers"
+          runbook: docs/operations/alerts.md#squallmessagesunsent
       - alert: SquallRuleSuspended
         expr: max by (job) (squall_rules_suspended) > 0
         labels:

@@ -35,7 +35,7 @@ use crate::action_users::ActionUsers;
 use crate::cluster::store_owner::Ownership;
 use crate::cluster::{cordon, former_nodes, revocations};
 use crate::command::ExitError;
-use crate::config::{Backend, Config, Mode, Role, chat_options, sso_options};
+use crate::config::{Backend, Config, Mode, Role, chat_options, hostname, sso_options};
 use crate::data_dir::{ADMIN, DataDir};
 use crate::health::NodeReadiness;
 use crate::key_files::KeyFiles;
@@ -319,6 +319,8 @@ fn start_schedulers(wiring: &RoleContext<'_>, roles: &mut Roles) {
     roles.turns.run("backup scheduler", |cancel| {
         run_backup_scheduler(services.clone(), RecoverySettings::default(), duty, session, live, cancel)
     });
+    let duty = group.duty(outbox::direct::DUTY);
+    roles.turns.run("outbox", |cancel| outbox::direct::run(services.clone(), hostname(), duty, cancel));
     let (duty, settings) = (group.duty(Duty::GarbageCollector), config.garbage_collector.clone());
     roles.turns.run("garbage collector", |cancel| run_garbage_collector(services.clone(), settings, duty, cancel));
     roles.deciders.run("rules engine", |cancel| run_rules_engine(services.clone(), RulesSettings::default(), cancel));

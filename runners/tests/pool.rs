@@ -342,7 +342,7 @@ async fn announcements_for_the_chat_service_are_put_into_its_outbox() {
         let (status, _) = bed.run("p.tell", json!({"experimental": true, "route": route, "message": "hi"})).await;
         assert_eq!(status, Status::Succeeded);
     }
-    let messages = bed.services.store.find_all::<model::ChatMessage>(&store::Query::all()).await.unwrap();
+    let messages = bed.services.store.find_all::<model::OutboxMessage>(&store::Query::all()).await.unwrap();
     assert_eq!(messages.len(), 1);
     assert!(messages[0].execution.is_some() && !messages[0].is_done);
 }

@@ -76,7 +76,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "files",
         ],
     ),
-    ("chatops", &["api", "api-client", "model", "store", "bus", "domain"]),
+    ("outbox", &["model", "store", "bus", "domain"]),
+    ("chatops", &["api", "api-client", "model", "store", "domain", "outbox"]),
     ("backup", &["model", "store", "domain", "workflow-state", "files"]),
     ("import", &["model", "pycompat", "store", "domain", "workflow", "workflow-state", "auth", "files"]),
     (
@@ -95,6 +96,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "bus",
             "bus-rabbitmq",
             "chatops",
+            "outbox",
             "coordinator",
             "coordinator-redis",
             "coordinator-zookeeper",
@@ -123,7 +125,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("differential", &["model", "pycompat", "expr", "pypi"]),
     ("fuzz", &["budget", "model", "pycompat", "expr", "workflow", "domain", "content", "sensors", "gateway"]),
     ("test-support", &["model", "expr", "store", "workflow-state", "domain", "reference", "servers"]),
-    ("e2e", &["model", "pypi", "reference", "test-support"]),
+    ("e2e", &["servers", "model", "pypi", "reference", "test-support"]),
     ("jepsen", &["model", "e2e", "reference", "servers"]),
     ("benches", &["model", "store", "e2e", "jepsen", "test-support"]),
 ];

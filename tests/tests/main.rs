@@ -12,6 +12,8 @@ mod cli_surface;
 mod command_lines;
 mod crash;
 mod crate_dependencies;
+mod crontab_import;
+mod delivery;
 mod domain_layers;
 mod event_to_action;
 mod execution_files;

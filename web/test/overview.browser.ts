@@ -1,5 +1,5 @@
 /** These tests have a node of their own: the overview counts everything on it, and a drain stops all work. */
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
@@ -157,6 +157,31 @@ it("shows what needs a person on the start page", async () => {
   await region("Rules").getByText("No rules are suspended or muted.").waitFor();
   await cause.getByRole("link", { name: "Connection to db2 refused" }).click();
   await page.waitForURL(new RegExp(latest));
+});
+
+it("shows why a message is unsent, and retries or dismisses it", async () => {
+  const register = async (enabled: boolean) => {
+    mkdirSync(join(data, "packs/acme/routes"), { recursive: true });
+    const route = { name: "oncall", enabled, webhook: { url: `${node.base}/api/v1/webhooks/oncall` } };
+    writeFileSync(join(data, "packs/acme/routes/oncall.yaml"), JSON.stringify(route));
+    await run(api, "packs.load", { packs: ["acme"] });
+  };
+  const outbox = () => call(api, "GET", "/outbox");
+  await register(true);
+  for (const subject of ["Disk full on db1", "Backup is late"])
+    await run(api, "core.notify", { route: "acme.oncall", subject, text: "See the log." });
+  await register(false);
+  await expect.poll(outbox).toMatchObject([{ status: "undelivered" }, { status: "undelivered" }]);
+  await register(true);
+  await page.goto("/");
+  const panel = region("Unsent messages");
+  await panel.getByRole("button", { name: "Retry" }).first().click();
+  await expect.poll(outbox).toMatchObject([{ error: expect.stringContaining("The webhook answered") }, {}]);
+  await page.reload();
+  await panel.getByText("The webhook answered").waitFor();
+  await checkLayouts("unsent");
+  await panel.getByRole("button", { name: "Dismiss" }).click();
+  await panel.getByText("Backup is late").waitFor({ state: "detached" });
 });
 
 it("drains a node, and uncordons it", async () => {

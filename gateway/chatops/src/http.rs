@@ -1,53 +1,33 @@
 //! HTTP requests to chat services, and signatures of requests in both directions.
 
-use std::error::Error;
-use std::time::Duration;
-
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use hmac::{Hmac, Mac};
-use reqwest::header::{HeaderMap, RETRY_AFTER};
-use reqwest::redirect::Policy;
-use reqwest::{Client, RequestBuilder, StatusCode};
+use outbox::http::{failed, retry_after};
+use reqwest::{RequestBuilder, StatusCode};
 use serde_json::Value;
 use sha2::Sha256;
 
-use crate::service::ChatError;
+use crate::service::SendError;
 
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 const MAX_RESPONSE_BYTES: usize = 4 * 1024 * 1024;
-/// Delay after a 429 that names none, and the longest one that is respected.
-const DEFAULT_RETRY_AFTER: Duration = Duration::from_secs(1);
-const MAX_RETRY_AFTER: Duration = Duration::from_secs(600);
 /// Longest part of a response in an error message.
 const MAX_SHOWN_CHARS: usize = 200;
 /// Scheme of the header `Authorization`.
 const SCHEME: &str = "HMAC ";
 
-pub fn client() -> reqwest::Result<Client> {
-    // A redirected POST would arrive without its message.
-    Client::builder().timeout(REQUEST_TIMEOUT).redirect(Policy::none()).build()
-}
-
-/// Returns the error of a request without the address, which may contain a secret, and with its cause.
-pub fn failed(error: reqwest::Error) -> ChatError {
-    let error = error.without_url();
-    let cause = std::iter::successors(error.source(), |&cause| cause.source()).last();
-    ChatError::Transient(cause.map_or_else(|| error.to_string(), |cause| format!("{error}: {cause}")))
-}
-
 /// Sends a request; returns the JSON of the response, or null if it has none.
-pub async fn call(request: RequestBuilder) -> Result<Value, ChatError> {
+pub async fn call(request: RequestBuilder) -> Result<Value, SendError> {
     let mut response = request.send().await.map_err(failed)?;
     let status = response.status();
-    if status == StatusCode::TOO_MANY_REQUESTS {
-        return Err(ChatError::RateLimited(retry_after(response.headers())));
+    if let Some(pause) = retry_after(status, response.headers()) {
+        return Err(SendError::RateLimited(pause));
     }
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(failed)? {
         body.extend_from_slice(&chunk);
         if body.len() > MAX_RESPONSE_BYTES {
-            return Err(ChatError::Permanent(format!("the response has more than {MAX_RESPONSE_BYTES} bytes")));
+            return Err(SendError::Permanent(format!("the response has more than {MAX_RESPONSE_BYTES} bytes")));
         }
     }
     if status.is_success() {
@@ -58,13 +38,7 @@ pub async fn call(request: RequestBuilder) -> Result<Value, ChatError> {
     // Credentials can be repaired, and the messages are still wanted then.
     let is_permanent = status.is_client_error()
         && !matches!(status, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::REQUEST_TIMEOUT);
-    Err(if is_permanent { ChatError::Permanent(text) } else { ChatError::Transient(text) })
-}
-
-/// Returns the time for which the service wants no requests.
-fn retry_after(headers: &HeaderMap) -> Duration {
-    let seconds = headers.get(RETRY_AFTER).and_then(|seconds| seconds.to_str().ok()?.parse().ok());
-    seconds.map_or(DEFAULT_RETRY_AFTER, Duration::from_secs).min(MAX_RETRY_AFTER)
+    Err(if is_permanent { SendError::Permanent(text) } else { SendError::Transient(text) })
 }
 
 fn mac(key: &[u8], body: &[u8]) -> Hmac<Sha256> {
@@ -88,13 +62,23 @@ pub fn is_signed(key: &[u8], authorization: &str, body: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
+    use reqwest::header::{HeaderMap, RETRY_AFTER};
+
     use super::*;
 
     #[test]
     fn services_pause_for_a_bounded_time() {
-        for (header, seconds) in [("7", 7), ("soon", 1), ("18446744073709551615", 600)] {
+        for (header, seconds) in
+            [("7", 7), ("soon", 1), ("18446744073709551615", 3600), ("Thu, 01 Jan 2099 00:00:00 GMT", 3600)]
+        {
             let headers = HeaderMap::from_iter([(RETRY_AFTER, header.parse().unwrap())]);
-            assert_eq!(retry_after(&headers), Duration::from_secs(seconds), "{header}");
+            assert_eq!(
+                retry_after(StatusCode::TOO_MANY_REQUESTS, &headers),
+                Some(Duration::from_secs(seconds)),
+                "{header}"
+            );
         }
     }
 

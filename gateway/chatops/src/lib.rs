@@ -4,8 +4,8 @@
 //! * [`service`]: the port for chat services; [`services`] has the adapters.
 //! * [`role`]: the connection, which one node at a time has.
 //! * [`commands`]: what a message asks for, and who may have it. [`second_factor`] confirms commands.
-//! * [`outbox`]: messages to the chat. They come from replies, and from announcements
-//!   ([`ChatMessage::from_announcement`](model::ChatMessage::from_announcement)).
+//! * [`sender`]: messages to the chat. They come from replies, from routes, and from announcements
+//!   ([`OutboxMessage::from_announcement`](model::OutboxMessage::from_announcement)).
 //!
 //! Commands go through the node's own API ([`own_api`]), so they have the permissions, limits and records of any other
 //! client.
@@ -14,10 +14,10 @@ mod commands;
 mod decision;
 mod http;
 mod options;
-mod outbox;
 mod own_api;
 mod role;
 mod second_factor;
+mod sender;
 pub mod service;
 pub mod services;
 mod setup_error;
@@ -29,7 +29,7 @@ mod typing;
 mod websocket;
 
 pub use options::{ChatOptions, ServiceKind};
-pub use outbox::Outbox;
 pub use own_api::ApiAddress;
 pub use role::ChatOps;
+pub use sender::ChatSender;
 pub use setup_error::SetupError;

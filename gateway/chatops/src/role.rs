@@ -10,7 +10,8 @@ use domain::{ChatReceiver, Services};
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use model::{Backoff, ChatMessage, Duty, Lease};
+use model::{Backoff, Duty, Lease, OutboxMessage};
+use outbox::Outbox;
 use serde_json::Value;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
@@ -20,9 +21,9 @@ use tokio_util::task::TaskTracker;
 
 use crate::commands::{Commands, Reply};
 use crate::options::{ChatOptions, ServiceKind};
-use crate::outbox::Outbox;
 use crate::own_api::{Api, ApiAddress};
-use crate::service::{ChatError, ChatService, Connection, Delivery, IncomingMessage};
+use crate::sender::ChatSender;
+use crate::service::{ChatService, Connection, Delivery, IncomingMessage, SendError};
 use crate::services;
 use crate::setup_error::SetupError;
 
@@ -65,7 +66,7 @@ impl ChatOps {
     ) -> Result<Self, SetupError> {
         let service = services::open(kind, &options)?;
         let commands = Commands::new(services.clone(), Api::new(address, tokens)?, options, service.name());
-        let outbox = Outbox::new(services.clone(), service.clone());
+        let outbox = Outbox::new(services.clone(), ChatSender(service.clone()));
         let chat = Chat { services, service, commands, outbox, requests: TaskTracker::new() };
         Ok(Self { duty, chat: Arc::new(chat) })
     }
@@ -105,7 +106,7 @@ impl Chat {
         loop {
             let connected = timeout(CONNECT_TIMEOUT, self.service.connect()).await;
             let mut pause = Duration::ZERO;
-            match connected.unwrap_or_else(|_| Err(ChatError::transient("no answer in time"))) {
+            match connected.unwrap_or_else(|_| Err(SendError::transient("no answer in time"))) {
                 Ok(Some(connection)) => {
                     tracing::info!(service = name, "connected to the chat service");
                     let began = Instant::now();
@@ -119,7 +120,7 @@ impl Chat {
                 Ok(None) => std::future::pending().await,
                 Err(error) => {
                     tracing::warn!(service = name, %error, "the chat service can't be reached");
-                    if let ChatError::RateLimited(wanted) = error {
+                    if let SendError::RateLimited(wanted) = error {
                         pause = wanted;
                     }
                 }
@@ -134,7 +135,7 @@ impl Chat {
         self: &Arc<Self>,
         mut connection: Box<dyn Connection>,
         commands: &mut FuturesUnordered<JoinHandle<Option<String>>>,
-    ) -> ChatError {
+    ) -> SendError {
         loop {
             tokio::select! {
                 delivery = connection.next(), if commands.len() < MAX_CONCURRENT_COMMANDS => match delivery {
@@ -163,9 +164,9 @@ impl Chat {
 
     /// Puts a reply into the outbox. Returns `None` if that fails.
     async fn store(&self, message: &IncomingMessage, reply: &Reply) -> Option<()> {
-        let reply = ChatMessage {
+        let reply = OutboxMessage {
             mentions: reply.mentions.clone(),
-            ..ChatMessage::reply_to(&message.key(), reply.payload(message), self.services.now())
+            ..OutboxMessage::reply_to(&message.key(), reply.payload(message), self.services.now())
         };
         let stored = self.outbox.add(&reply).await;
         stored.inspect_err(|error| tracing::warn!(%error, "a chat command can't be answered")).ok()

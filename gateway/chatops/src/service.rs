@@ -1,10 +1,12 @@
 //! The port for chat services.
 
 use std::fmt::Debug;
-use std::time::Duration;
 
 use async_trait::async_trait;
+use model::outbox::Notification;
 use model::{Object, Timestamp};
+pub use outbox::SendError;
+use outbox::formats;
 use serde_json::{Value, json};
 
 /// A chat service with its credentials.
@@ -32,8 +34,15 @@ pub trait ChatService: Debug + Send + Sync {
     /// Like [`disable_mentions`](Self::disable_mentions), but for the fields that an alias has for this service.
     fn disable_mentions_in(&self, _extra: &mut Object) {}
 
+    /// Returns the text and the fields of one message that shows a notification literally, and notifies nobody.
+    fn format_notification(&self, notification: &Notification) -> (String, Object) {
+        let text = formats::plain_text(notification, self.max_length() / 3);
+        let link = notification.link.as_deref().unwrap_or_default();
+        (formats::paragraphs(&[&formats::subject(notification), &text, link]), Object::new())
+    }
+
     /// Opens the connection by which messages come. `None`: the service sends HTTP requests instead.
-    async fn connect(&self) -> Result<Option<Box<dyn Connection>>, ChatError> {
+    async fn connect(&self) -> Result<Option<Box<dyn Connection>>, SendError> {
         Ok(None)
     }
 
@@ -47,12 +56,12 @@ pub trait ChatService: Debug + Send + Sync {
         json!({"text": reply})
     }
 
-    async fn send(&self, message: &OutgoingMessage) -> Result<(), ChatError>;
+    async fn send(&self, message: &OutgoingMessage) -> Result<(), SendError>;
 
     /// Returns `true` if the service has this message already. Called after an attempt whose outcome is unknown. An
     /// adapter whose service recognises repeated messages by itself always returns `false`. So does one whose service
     /// can't be asked: then the message may appear twice. A permanent error means the same for this one message.
-    async fn has_received(&self, _message: &OutgoingMessage) -> Result<bool, ChatError> {
+    async fn has_received(&self, _message: &OutgoingMessage) -> Result<bool, SendError> {
         Ok(false)
     }
 }
@@ -61,10 +70,10 @@ pub trait ChatService: Debug + Send + Sync {
 #[async_trait]
 pub trait Connection: Send {
     /// Returns the next message to the bot. Cancel safe. An error ends the connection.
-    async fn next(&mut self) -> Result<Delivery, ChatError>;
+    async fn next(&mut self) -> Result<Delivery, SendError>;
 
     /// Confirms a delivery, so that the service doesn't repeat it.
-    async fn acknowledge(&mut self, _receipt: &str) -> Result<(), ChatError> {
+    async fn acknowledge(&mut self, _receipt: &str) -> Result<(), SendError> {
         Ok(())
     }
 }
@@ -124,24 +133,4 @@ pub struct OutgoingMessage {
     pub can_mention: bool,
     /// Time before the first attempt.
     pub created_at: Timestamp,
-}
-
-/// Reason why a service didn't do something.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum ChatError {
-    /// The service wants fewer requests: none before this time has passed.
-    #[error("too many requests, retry in {0:?}")]
-    RateLimited(Duration),
-    /// The service is unavailable, or rejects the credentials. The outcome may be unknown.
-    #[error("{0}")]
-    Transient(String),
-    /// The service will never accept this request.
-    #[error("{0}")]
-    Permanent(String),
-}
-
-impl ChatError {
-    pub fn transient(error: impl ToString) -> Self {
-        Self::Transient(error.to_string())
-    }
 }

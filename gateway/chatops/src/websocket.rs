@@ -5,6 +5,7 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use futures::{SinkExt, StreamExt};
+use outbox::http;
 use reqwest::header::{CONNECTION, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, SEC_WEBSOCKET_VERSION, UPGRADE};
 use reqwest::{StatusCode, Upgraded};
 use serde_json::Value;
@@ -15,8 +16,7 @@ use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Bytes, Message};
 
-use crate::http;
-use crate::service::ChatError;
+use crate::service::SendError;
 
 /// Maximum size of a received message.
 const MAX_MESSAGE_BYTES: usize = 4 * 1024 * 1024;
@@ -35,12 +35,12 @@ pub struct WebSocket<S = Upgraded> {
 
 impl WebSocket {
     /// Connects to a `ws`, `wss`, `http` or `https` address, with the bearer token if there is one.
-    pub async fn connect(url: &str, token: Option<&str>) -> Result<Self, ChatError> {
+    pub async fn connect(url: &str, token: Option<&str>) -> Result<Self, SendError> {
         let url = url.strip_prefix("ws").map_or_else(|| url.to_owned(), |rest| format!("http{rest}"));
         let key = STANDARD.encode(rand::random::<[u8; 16]>());
         // HTTP/2 has no upgrades.
         let client = reqwest::Client::builder().http1_only().connect_timeout(CONNECT_TIMEOUT).build();
-        let mut request = client.map_err(ChatError::transient)?.get(url);
+        let mut request = client.map_err(SendError::transient)?.get(url);
         for (name, value) in [
             (CONNECTION, "Upgrade"),
             (UPGRADE, "websocket"),
@@ -52,16 +52,16 @@ impl WebSocket {
         if let Some(token) = token {
             request = request.bearer_auth(token);
         }
-        let response = timeout(CONNECT_TIMEOUT, request.send()).await.map_err(ChatError::transient)?;
+        let response = timeout(CONNECT_TIMEOUT, request.send()).await.map_err(SendError::transient)?;
         let response = response.map_err(http::failed)?;
         let accepted = response.headers().get(SEC_WEBSOCKET_ACCEPT).and_then(|accepted| accepted.to_str().ok());
         if response.status() != StatusCode::SWITCHING_PROTOCOLS || accepted != Some(accept_key(&key).as_str()) {
-            return Err(ChatError::Transient(format!(
+            return Err(SendError::Transient(format!(
                 "WebSocket upgrade failed: the server returned {}",
                 response.status()
             )));
         }
-        let upgraded = timeout(CONNECT_TIMEOUT, response.upgrade()).await.map_err(ChatError::transient)?;
+        let upgraded = timeout(CONNECT_TIMEOUT, response.upgrade()).await.map_err(SendError::transient)?;
         Ok(Self::new(upgraded.map_err(http::failed)?).await)
     }
 }
@@ -79,16 +79,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
         Self { stream: WebSocketStream::from_raw_socket(stream, Role::Client, Some(config)).await, is_pinged: false }
     }
 
-    pub async fn send(&mut self, message: &Value) -> Result<(), ChatError> {
+    pub async fn send(&mut self, message: &Value) -> Result<(), SendError> {
         self.write(Message::text(message.to_string())).await
     }
 
     /// Returns the next message, or null if it isn't JSON. Cancel safe. An error ends the connection.
-    pub async fn receive(&mut self) -> Result<Value, ChatError> {
+    pub async fn receive(&mut self) -> Result<Value, SendError> {
         loop {
             let Ok(received) = timeout(SILENCE_TIMEOUT, self.stream.next()).await else {
                 if self.is_pinged {
-                    return Err(ChatError::transient("the service stopped responding"));
+                    return Err(SendError::transient("the service stopped responding"));
                 }
                 self.is_pinged = true;
                 self.write(Message::Ping(Bytes::new())).await?;
@@ -98,18 +98,18 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
             match received {
                 Some(Ok(Message::Text(text))) => return Ok(serde_json::from_str(&text).unwrap_or_default()),
                 Some(Ok(Message::Close(_))) | None => {
-                    return Err(ChatError::transient("the service closed the connection"));
+                    return Err(SendError::transient("the service closed the connection"));
                 }
                 // Pings are answered by the next call.
                 Some(Ok(_)) => {}
-                Some(Err(error)) => return Err(ChatError::transient(error)),
+                Some(Err(error)) => return Err(SendError::transient(error)),
             }
         }
     }
 
-    async fn write(&mut self, message: Message) -> Result<(), ChatError> {
+    async fn write(&mut self, message: Message) -> Result<(), SendError> {
         let written = timeout(WRITE_TIMEOUT, self.stream.send(message)).await;
-        written.map_err(ChatError::transient)?.map_err(ChatError::transient)
+        written.map_err(SendError::transient)?.map_err(SendError::transient)
     }
 }
 

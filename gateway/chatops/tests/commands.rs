@@ -8,7 +8,7 @@ use chatops::stand_in::{StandIn, start_api};
 use chatops::{ChatOps, ServiceKind};
 use domain::Services;
 use domain::access::action_token::ActionTokens;
-use model::ChatMessage;
+use model::OutboxMessage;
 use reqwest::StatusCode;
 use serde_json::Value;
 use store::{Query, StoreExt};
@@ -41,7 +41,7 @@ async fn late_reply_goes_to_the_outbox() {
     assert_eq!(command(&services, &[late]).await, "This is taking longer than usual.");
     let reply = async {
         loop {
-            if let Some(reply) = services.store.find_first::<ChatMessage>(&Query::all()).await.unwrap() {
+            if let Some(reply) = services.store.find_first::<OutboxMessage>(&Query::all()).await.unwrap() {
                 break reply;
             }
             tokio::time::sleep(Duration::from_millis(10)).await;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatops::service::{ChatError, ChatService, Delivery, IncomingMessage, OutgoingMessage};
+use chatops::service::{ChatService, Delivery, IncomingMessage, OutgoingMessage, SendError};
 use chatops::stand_in::{Fault, KINDS, OTHER_TEAM_TOKEN, RETRY_AFTER_SECONDS, StandIn, teams_authorization};
 use chatops::{ChatOptions, ServiceKind, services};
 use model::{Clock, Object, Secret, SystemClock};
@@ -76,7 +76,7 @@ async fn messages_are_posted_and_recognised() {
         service.add_fault(Fault::LostResponse);
         let lost = message(&service, "m2");
         let error = adapter.send(&lost).await.unwrap_err();
-        assert!(matches!(error, ChatError::Transient(_)), "{kind:?}: {error}");
+        assert!(matches!(error, SendError::Transient(_)), "{kind:?}: {error}");
         if !adapter.has_received(&lost).await.unwrap() {
             adapter.send(&lost).await.unwrap();
         }
@@ -92,7 +92,7 @@ async fn rate_limits_are_reported() {
     for kind in KINDS {
         let (service, adapter) = start(kind).await;
         service.add_fault(Fault::RateLimit);
-        let expected = Err(ChatError::RateLimited(Duration::from_secs(RETRY_AFTER_SECONDS)));
+        let expected = Err(SendError::RateLimited(Duration::from_secs(RETRY_AFTER_SECONDS)));
         assert_eq!(adapter.send(&message(&service, "m1")).await, expected, "{kind:?}");
     }
 }
@@ -101,7 +101,7 @@ async fn rate_limits_are_reported() {
 async fn private_message_isnt_posted_to_a_channel_of_teams() {
     let (service, adapter) = start(ServiceKind::Teams).await;
     let private = OutgoingMessage { recipient: Some("zoe".to_owned()), ..message(&service, "m1") };
-    assert!(matches!(adapter.send(&private).await, Err(ChatError::Permanent(_))));
+    assert!(matches!(adapter.send(&private).await, Err(SendError::Permanent(_))));
     assert!(service.posted(0).await.is_empty());
 }
 
@@ -112,7 +112,7 @@ async fn redirected_message_isnt_lost() {
         let (service, adapter) = start(kind).await;
         service.add_fault(Fault::Redirect);
         let error = adapter.send(&message(&service, "m1")).await.unwrap_err();
-        assert!(matches!(error, ChatError::Transient(_)), "{kind:?}: {error}");
+        assert!(matches!(error, SendError::Transient(_)), "{kind:?}: {error}");
     }
 }
 
@@ -123,7 +123,7 @@ async fn rejected_credentials_may_be_repaired() {
         let options = ChatOptions { token: Some(Secret::new("old")), ..service.options("ana") };
         let adapter = services::open(kind, &options).unwrap();
         let error = adapter.send(&message(&service, "m1")).await.unwrap_err();
-        assert!(matches!(error, ChatError::Transient(_)), "{kind:?}: {error}");
+        assert!(matches!(error, SendError::Transient(_)), "{kind:?}: {error}");
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bus::Event;
-use model::{ChatMessage, Object, Status};
+use model::{Object, OutboxMessage, Status};
 use serde_json::Value;
 use store::StoreExt;
 
@@ -26,7 +26,8 @@ impl Runner for Announcement {
         let route = parameters.runner.get("route").and_then(Value::as_str).unwrap_or(DEFAULT_ROUTE).to_owned();
         if run.services.settings.chat_routes.contains(&route) {
             let stored = until_store_answers(&run.stop, || async {
-                let mut message = ChatMessage::from_announcement(run.execution, &parameters.action, run.services.now());
+                let mut message =
+                    OutboxMessage::from_announcement(run.execution, &parameters.action, run.services.now());
                 message.mentions =
                     content::mentions::written_for(run.services, run.execution, &parameters.action).await?;
                 // An attempt that is repeated finds the message of the first one.

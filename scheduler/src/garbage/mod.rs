@@ -30,8 +30,9 @@ use crate::Role;
 use crate::queue::pause;
 use crate::settings::GarbageSettings;
 use collections::{
-    AUDIT_ENTRIES, BULK_OPERATIONS, CHAT_MESSAGE_RETENTION, CHAT_MESSAGES, EXECUTIONS, MUTE_RETENTION, OUTPUTS,
-    RECOVERY_ATTEMPTS, RECOVERY_RETENTION, RULE_ENFORCEMENTS, RULE_MUTES, RUNNER_LEASES, TOKENS, TRIGGER_INSTANCES,
+    AUDIT_ENTRIES, BULK_OPERATIONS, EXECUTIONS, FAILED_MESSAGE_RETENTION, FAILED_MESSAGES, MESSAGE_RETENTION, MESSAGES,
+    MUTE_RETENTION, OUTPUTS, RECOVERY_ATTEMPTS, RECOVERY_RETENTION, RULE_ENFORCEMENTS, RULE_MUTES, RUNNER_LEASES,
+    TOKENS, TRIGGER_INSTANCES,
 };
 use executions::StuckWorkflows;
 
@@ -127,7 +128,8 @@ impl Collector {
             ("rule_enforcements", settings.rule_enforcements_ttl, RULE_ENFORCEMENTS),
             ("tokens", settings.tokens_ttl, TOKENS),
             ("audit", settings.audit_ttl, AUDIT_ENTRIES),
-            ("chat_messages", Some(CHAT_MESSAGE_RETENTION), CHAT_MESSAGES),
+            ("chat_messages", Some(MESSAGE_RETENTION), MESSAGES),
+            ("failed_messages", Some(FAILED_MESSAGE_RETENTION), FAILED_MESSAGES),
             ("bulk_operations", settings.audit_ttl, BULK_OPERATIONS),
             ("recovery_attempts", Some(RECOVERY_RETENTION), RECOVERY_ATTEMPTS),
             ("rule_mutes", Some(MUTE_RETENTION), RULE_MUTES),

@@ -8,6 +8,7 @@ import { Panel } from "./Panel.tsx";
 import { Personal } from "./Personal.tsx";
 import { RuleFailures } from "./RuleFailures.tsx";
 import { Approvals, BrakedRules, ClusterHealth, DownSensors, Workload } from "./summaries.tsx";
+import { UnsentMessages } from "./UnsentMessages.tsx";
 import "./overview.css";
 
 /** The start page, with only the panels that the user can use. */
@@ -44,6 +45,7 @@ function Operations(): ReactNode {
         <Activity />
       </Panel>
       <div>
+        <UnsentMessages />
         <Panel
           title="Needs approval"
           permission="inquiry_list"

@@ -11,6 +11,7 @@ named_enum! {
     pub enum Duty {
         Timers = "timers",
         GarbageCollector = "garbage-collector",
+        // Its holder also sends the mail and webhooks of the outbox.
         BackupScheduler = "backup-scheduler",
         /// Connection to the chat service, and its outbox.
         Chatops = "chatops",

@@ -15,14 +15,14 @@ use serde_json::Value;
 
 use crate::http;
 use crate::options::{ChatOptions, ServiceKind};
-use crate::service::{ChatError, ChatService, OutgoingMessage};
+use crate::service::{ChatService, OutgoingMessage, SendError};
 use crate::setup_error::SetupError;
 
 /// Entry of `chatops.channels` for all channels that have none.
 const ANY_CHANNEL: &str = "*";
 
 pub fn open(kind: ServiceKind, options: &ChatOptions) -> Result<Arc<dyn ChatService>, SetupError> {
-    let client = http::client()?;
+    let client = outbox::http::client().build()?;
     let secret = |name: &'static str, secret: &Option<Secret>| secret.clone().ok_or(SetupError::MissingOption(name));
     let token = || secret("chatops.token", &options.token);
     let prefix = options.prefix.clone();
@@ -61,9 +61,9 @@ impl Channels {
         message: &OutgoingMessage,
         headers: &[(&str, &str)],
         body: String,
-    ) -> Result<Value, ChatError> {
+    ) -> Result<Value, SendError> {
         let url = self.urls.get(&message.channel).or_else(|| self.urls.get(ANY_CHANNEL)).ok_or_else(|| {
-            ChatError::Permanent(format!("`chatops.channels` has no address for \"{}\"", message.channel))
+            SendError::Permanent(format!("`chatops.channels` has no address for \"{}\"", message.channel))
         })?;
         let request = self.client.post(url.reveal()).header("content-type", "application/json").body(body);
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::Channels;
 use crate::http;
-use crate::service::{ChatError, ChatService, IncomingMessage, OutgoingMessage};
+use crate::service::{ChatService, IncomingMessage, OutgoingMessage, SendError};
 
 const MAX_LENGTH: usize = 16_000;
 
@@ -50,7 +50,7 @@ impl ChatService for Webhook {
         })
     }
 
-    async fn send(&self, message: &OutgoingMessage) -> Result<(), ChatError> {
+    async fn send(&self, message: &OutgoingMessage) -> Result<(), SendError> {
         let OutgoingMessage { id, channel, thread, recipient, text, extra, can_mention, .. } = message;
         let body = json!({
             "id": id, "channel": channel, "thread": thread, "recipient": recipient, "text": text, "extra": extra,

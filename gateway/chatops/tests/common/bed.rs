@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use chatops::service::ChatService;
 use chatops::stand_in::StandIn;
-use chatops::{Outbox, ServiceKind, services};
+use chatops::{ChatSender, ServiceKind, services};
 use domain::Services;
 use model::resource::to_object;
-use model::{ChatMessage, Clock, SystemClock, Timestamp, Versioned};
+use model::{Clock, OutboxMessage, SystemClock, Timestamp, Versioned};
+use outbox::Outbox;
 use serde_json::{Value, json};
 use store::{Fence, Query, StoreExt};
 use test_support::until;
@@ -32,7 +33,7 @@ impl Bed {
 
     /// Returns the outbox as another node sees it.
     pub fn node(&self) -> Outbox {
-        Outbox::new(self.services.clone(), self.adapter.clone())
+        Outbox::new(self.services.clone(), ChatSender(self.adapter.clone()))
     }
 
     /// Adds the message "`number` to `channel`". Messages are sent in the order of their numbers.
@@ -43,7 +44,7 @@ impl Bed {
     /// Adds a message with these parameters of an announcement.
     pub async fn add_payload(&self, number: i64, payload: Value) {
         let created_at = Timestamp::from_micros(self.now.as_micros() + number);
-        let message = ChatMessage::reply_to(&number.to_string(), to_object(&payload), created_at);
+        let message = OutboxMessage::reply_to(&number.to_string(), to_object(&payload), created_at);
         self.node().add(&message).await.unwrap();
     }
 
@@ -57,8 +58,8 @@ impl Bed {
         }
     }
 
-    pub async fn stored(&self) -> Vec<Versioned<ChatMessage>> {
-        self.services.store.find_all::<ChatMessage>(&Query::all()).await.unwrap()
+    pub async fn stored(&self) -> Vec<Versioned<OutboxMessage>> {
+        self.services.store.find_all::<OutboxMessage>(&Query::all()).await.unwrap()
     }
 
     pub async fn texts(&self) -> Vec<String> {

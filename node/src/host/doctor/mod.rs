@@ -4,6 +4,7 @@
 mod cluster;
 mod commits;
 mod host;
+mod outbox;
 mod references;
 mod secrets;
 mod ssh;
@@ -99,6 +100,7 @@ pub async fn run(node: &LocalNode) -> Result<()> {
             let mut findings = cluster::check(&api).await;
             findings.push(secrets::check(&api, &key_file).await);
             findings.extend(references::check(&api).await);
+            findings.extend(outbox::check(&api).await);
             findings.extend(teams::check(&api, &shared_users).await);
             findings.extend(upgrade::check(&api).await);
             findings

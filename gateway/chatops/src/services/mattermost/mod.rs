@@ -3,13 +3,15 @@
 mod mentions;
 
 use async_trait::async_trait;
+use model::outbox::Notification;
 use model::{Object, Secret};
+use outbox::formats;
 use reqwest::{Client, Url};
 use serde_json::{Value, json};
 
 use super::addressing::Addressing;
 use crate::http;
-use crate::service::{ChatError, ChatService, Connection, Delivery, IncomingMessage, OutgoingMessage};
+use crate::service::{ChatService, Connection, Delivery, IncomingMessage, OutgoingMessage, SendError};
 use crate::websocket::WebSocket;
 
 /// Maximum length of a message on servers with the default database schema.
@@ -40,16 +42,16 @@ impl Mattermost {
         url
     }
 
-    async fn get(&self, path: &[&str]) -> Result<Value, ChatError> {
+    async fn get(&self, path: &[&str]) -> Result<Value, SendError> {
         http::call(self.client.get(self.endpoint(path)).bearer_auth(self.token.reveal())).await
     }
 
-    async fn post(&self, path: &[&str], body: &Value) -> Result<Value, ChatError> {
+    async fn post(&self, path: &[&str], body: &Value) -> Result<Value, SendError> {
         http::call(self.client.post(self.endpoint(path)).bearer_auth(self.token.reveal()).json(body)).await
     }
 
     /// Returns the id of the channel to which a message goes. Channels are given by id or as `team/channel`.
-    async fn channel_of(&self, message: &OutgoingMessage) -> Result<String, ChatError> {
+    async fn channel_of(&self, message: &OutgoingMessage) -> Result<String, SendError> {
         let found = if let Some(user) = &message.recipient {
             let own = self.get(&["users", "me"]).await?;
             let user = if is_id(user) { json!({"id": user}) } else { self.get(&["users", "username", user]).await? };
@@ -60,11 +62,11 @@ impl Mattermost {
         } else {
             let Some((team, channel)) = message.channel.trim_start_matches('#').split_once('/') else {
                 let text = format!("\"{}\" is neither the id of a channel nor team/channel", message.channel);
-                return Err(ChatError::Permanent(text));
+                return Err(SendError::Permanent(text));
             };
             self.get(&["teams", "name", team, "channels", "name", channel]).await?
         };
-        found["id"].as_str().map(str::to_owned).ok_or_else(|| ChatError::transient("a channel without an id"))
+        found["id"].as_str().map(str::to_owned).ok_or_else(|| SendError::transient("a channel without an id"))
     }
 }
 
@@ -91,7 +93,7 @@ impl ChatService for Mattermost {
         extra.get_mut("attachments").into_iter().for_each(mentions::disable_in);
     }
 
-    async fn connect(&self) -> Result<Option<Box<dyn Connection>>, ChatError> {
+    async fn connect(&self) -> Result<Option<Box<dyn Connection>>, SendError> {
         let own = self.get(&["users", "me"]).await?;
         let text = |name: &str| own[name].as_str().unwrap_or_default().to_owned();
         let socket = WebSocket::connect(self.endpoint(&["websocket"]).as_str(), Some(self.token.reveal())).await?;
@@ -99,7 +101,15 @@ impl ChatService for Mattermost {
         Ok(Some(Box::new(MattermostConnection { socket, addressing, own_id: text("id") })))
     }
 
-    async fn send(&self, message: &OutgoingMessage) -> Result<(), ChatError> {
+    fn format_notification(&self, notification: &Notification) -> (String, Object) {
+        let text =
+            formats::paragraphs(&[&formats::subject(notification), &formats::plain_text(notification, MAX_LENGTH / 3)]);
+        // A code block has neither markup nor mentions, and only a fence can end it.
+        let (text, link) = (text.replace("```", "'''"), notification.link.as_deref().unwrap_or_default());
+        (format!("```\n{text}\n```\n{link}"), Object::new())
+    }
+
+    async fn send(&self, message: &OutgoingMessage) -> Result<(), SendError> {
         let channel = self.channel_of(message).await?;
         let mut props = Object::from_iter([(PROPERTY.to_owned(), json!(message.id))]);
         props.extend(message.extra.clone());
@@ -115,7 +125,7 @@ impl ChatService for Mattermost {
     }
 
     /// Looks for the message's property in the posts of its channel since the first attempt.
-    async fn has_received(&self, message: &OutgoingMessage) -> Result<bool, ChatError> {
+    async fn has_received(&self, message: &OutgoingMessage) -> Result<bool, SendError> {
         let channel = self.channel_of(message).await?;
         let since = message.created_at.as_micros() / 1_000 - 60_000;
         let request = self.client.get(self.endpoint(&["channels", &channel, "posts"])).query(&[("since", since)]);
@@ -133,7 +143,7 @@ struct MattermostConnection {
 
 #[async_trait]
 impl Connection for MattermostConnection {
-    async fn next(&mut self) -> Result<Delivery, ChatError> {
+    async fn next(&mut self) -> Result<Delivery, SendError> {
         loop {
             if let Some(message) = message_of(&self.socket.receive().await?, &self.addressing, &self.own_id) {
                 return Ok(Delivery { message, receipt: None });

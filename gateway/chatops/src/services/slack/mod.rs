@@ -3,13 +3,16 @@
 mod markup;
 
 use async_trait::async_trait;
+use model::outbox::Notification;
+use model::resource::to_object;
 use model::{Object, Secret};
+use outbox::formats;
 use reqwest::Client;
 use serde_json::{Value, json};
 
 use super::addressing::Addressing;
 use crate::http;
-use crate::service::{ChatError, ChatService, Connection, Delivery, IncomingMessage, OutgoingMessage};
+use crate::service::{ChatService, Connection, Delivery, IncomingMessage, OutgoingMessage, SendError};
 use crate::websocket::WebSocket;
 
 /// Slack shows messages of up to this length well. It cuts those of more than 40,000 characters.
@@ -64,20 +67,20 @@ impl Slack {
         Self { client, url, token, app_token, prefix }
     }
 
-    async fn post(&self, method: &str, token: &Secret, body: &Value) -> Result<Value, ChatError> {
+    async fn post(&self, method: &str, token: &Secret, body: &Value) -> Result<Value, SendError> {
         let request = self.client.post(format!("{}/api/{method}", self.url)).bearer_auth(token.reveal());
         checked(method, http::call(request.json(body)).await?)
     }
 }
 
 /// Returns the response unless it reports an error, which Slack does with status 200.
-fn checked(method: &str, response: Value) -> Result<Value, ChatError> {
+fn checked(method: &str, response: Value) -> Result<Value, SendError> {
     if response["ok"] == true {
         return Ok(response);
     }
     Err(match response["error"].as_str() {
-        Some(reason) if !TRANSIENT_ERRORS.contains(&reason) => ChatError::Permanent(format!("{method}: {reason}")),
-        reason => ChatError::Transient(format!("{method}: {}", reason.unwrap_or("no reason given"))),
+        Some(reason) if !TRANSIENT_ERRORS.contains(&reason) => SendError::Permanent(format!("{method}: {reason}")),
+        reason => SendError::Transient(format!("{method}: {}", reason.unwrap_or("no reason given"))),
     })
 }
 
@@ -104,7 +107,7 @@ impl ChatService for Slack {
         markup::disable_mentions(extra);
     }
 
-    async fn connect(&self) -> Result<Option<Box<dyn Connection>>, ChatError> {
+    async fn connect(&self) -> Result<Option<Box<dyn Connection>>, SendError> {
         let own = self.post("auth.test", &self.token, &json!({})).await?;
         let opened = self.post("apps.connections.open", &self.app_token, &json!({})).await?;
         let socket = WebSocket::connect(opened["url"].as_str().unwrap_or_default(), None).await?;
@@ -113,12 +116,16 @@ impl ChatService for Slack {
         Ok(Some(Box::new(SlackConnection { socket, addressing })))
     }
 
-    async fn send(&self, message: &OutgoingMessage) -> Result<(), ChatError> {
+    fn format_notification(&self, notification: &Notification) -> (String, Object) {
+        (String::new(), to_object(&formats::slack::body(notification)))
+    }
+
+    async fn send(&self, message: &OutgoingMessage) -> Result<(), SendError> {
         self.post("chat.postMessage", &self.token, &body(message)).await.map(drop)
     }
 
     /// Looks for the message's metadata in the channel's latest messages.
-    async fn has_received(&self, message: &OutgoingMessage) -> Result<bool, ChatError> {
+    async fn has_received(&self, message: &OutgoingMessage) -> Result<bool, SendError> {
         let method = if message.thread.is_some() { "conversations.replies" } else { "conversations.history" };
         let began = (message.created_at.as_micros() / 1_000_000 - 60).to_string();
         let mut query = vec![
@@ -137,7 +144,7 @@ impl ChatService for Slack {
                 let mut messages = found["messages"].as_array().into_iter().flatten();
                 Ok(messages.any(|found| found["metadata"]["event_payload"]["id"] == *message.id))
             }
-            Err(error) if lacks_scope => Err(ChatError::Permanent(error.to_string())),
+            Err(error) if lacks_scope => Err(SendError::Permanent(error.to_string())),
             Err(error) => Err(error),
         }
     }
@@ -179,12 +186,12 @@ struct SlackConnection {
 
 #[async_trait]
 impl Connection for SlackConnection {
-    async fn next(&mut self) -> Result<Delivery, ChatError> {
+    async fn next(&mut self) -> Result<Delivery, SendError> {
         loop {
             let envelope = self.socket.receive().await?;
             if envelope["type"] == "disconnect" {
                 let reason = envelope["reason"].as_str().unwrap_or_default();
-                return Err(ChatError::Transient(format!("Slack asks for a new connection: {reason}")));
+                return Err(SendError::Transient(format!("Slack asks for a new connection: {reason}")));
             }
             let Some(receipt) = envelope["envelope_id"].as_str() else { continue };
             match message_of(&envelope["payload"]["event"], &self.addressing) {
@@ -194,7 +201,7 @@ impl Connection for SlackConnection {
         }
     }
 
-    async fn acknowledge(&mut self, receipt: &str) -> Result<(), ChatError> {
+    async fn acknowledge(&mut self, receipt: &str) -> Result<(), SendError> {
         self.socket.send(&json!({"envelope_id": receipt})).await
     }
 }

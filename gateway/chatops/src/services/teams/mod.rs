@@ -6,13 +6,17 @@ mod html;
 use async_trait::async_trait;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use model::Object;
+use model::outbox::Notification;
+use model::resource::to_object;
+use outbox::formats;
 use serde_json::{Value, json};
 
 use self::html::Piece;
 use super::Channels;
 use crate::http;
 use crate::options::ChatOptions;
-use crate::service::{ChatError, ChatService, IncomingMessage, OutgoingMessage};
+use crate::service::{ChatService, IncomingMessage, OutgoingMessage, SendError};
 use crate::setup_error::SetupError;
 
 /// A message may have 28 KB, and a character up to four bytes.
@@ -84,9 +88,13 @@ impl ChatService for Teams {
         json!({"type": "message", "text": separate_lines(reply.unwrap_or("OK"))})
     }
 
-    async fn send(&self, message: &OutgoingMessage) -> Result<(), ChatError> {
+    fn format_notification(&self, notification: &Notification) -> (String, Object) {
+        (String::new(), to_object(&formats::teams::body(notification)))
+    }
+
+    async fn send(&self, message: &OutgoingMessage) -> Result<(), SendError> {
         if message.recipient.is_some() {
-            return Err(ChatError::Permanent("workflows post to channels, not to one person".to_owned()));
+            return Err(SendError::Permanent("workflows post to channels, not to one person".to_owned()));
         }
         let text = json!({"type": "TextBlock", "text": separate_lines(&message.text), "wrap": true});
         let card = json!({"type": "AdaptiveCard", "version": "1.4", "body": [text]});

@@ -1,6 +1,6 @@
 //! The messages that a chat service gets for an announcement.
 
-use model::{ChatMessage, Object};
+use model::{Object, OutboxMessage};
 use serde_json::Value;
 
 use super::mentions::AllowedMentions;
@@ -12,7 +12,7 @@ const HUBOT_SEPARATOR: &str = "{~}";
 
 /// Returns the messages that the service gets for an announcement: several if it is long, none if it has no text or
 /// nowhere to go.
-pub fn parts(service: &dyn ChatService, message: &ChatMessage, payload: &Object) -> Vec<OutgoingMessage> {
+pub fn parts(service: &dyn ChatService, message: &OutboxMessage, payload: &Object) -> Vec<OutgoingMessage> {
     let text = |name: &str| payload.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
     let context = payload.get("context").cloned().unwrap_or_default();
     let of_context = |name: &str| context[name].as_str().map(str::to_owned);
@@ -63,7 +63,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::service::ChatError;
+    use crate::service::SendError;
 
     #[derive(Debug)]
     struct Service;
@@ -78,14 +78,14 @@ mod tests {
             20
         }
 
-        async fn send(&self, _: &OutgoingMessage) -> Result<(), ChatError> {
+        async fn send(&self, _: &OutgoingMessage) -> Result<(), SendError> {
             Ok(())
         }
     }
 
     fn sent(payload: Value) -> Vec<OutgoingMessage> {
         let payload = model::resource::to_object(&payload);
-        let message = ChatMessage::reply_to("m", payload.clone(), Timestamp::default());
+        let message = OutboxMessage::reply_to("m", payload.clone(), Timestamp::default());
         parts(&Service, &message, &payload)
     }
 

@@ -1,0 +1,168 @@
+//! A session with a mail server. It uses lettre's connection, because its transport doesn't report which recipients the
+//! server has refused.
+
+use std::collections::BTreeSet;
+use std::error::Error as _;
+use std::time::Duration;
+
+use lettre::Address;
+use lettre::transport::smtp::Error;
+use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
+use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
+use lettre::transport::smtp::extension::{ClientId, MailParameter};
+use model::outbox::{MailDestination, MailEncryption, MailServer};
+use tokio::time::timeout;
+
+use super::{blocking, certificates};
+use crate::SendError;
+
+/// Timeout for connecting to one of the server's addresses.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
+/// Timeout for everything up to the login.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(20);
+const SEND_TIMEOUT: Duration = Duration::from_secs(300);
+const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
+const CHUNK_BYTES: usize = 64 << 10;
+
+pub struct Session(AsyncSmtpConnection);
+
+impl Session {
+    /// Connects and logs in.
+    pub async fn open(mail: &MailDestination, hostname: &str) -> Result<Self, SendError> {
+        let login = match (&mail.username, &mail.password) {
+            (Some(username), Some(password)) => Some(Credentials::new(username.clone(), password.reveal().to_owned())),
+            (None, None) => None,
+            _ => return Err(SendError::unavailable("A login needs both `username` and `password`.")),
+        };
+        let server = MailServer::parse(&mail.url, login.is_some())
+            .map_err(|problem| SendError::Unavailable(format!("Invalid `url`: {problem}.")))?;
+        let opening = async {
+            let mut connection = connect(&server, mail.ca_cert.clone(), &ClientId::Domain(hostname.to_owned())).await?;
+            if let Some(login) = &login {
+                connection.auth(DEFAULT_MECHANISMS, login).await.map_err(|error| {
+                    SendError::Unavailable(format!(
+                        "The login failed: {}. Check `username` and `password`.",
+                        describe(&error)
+                    ))
+                })?;
+            }
+            Ok::<_, SendError>(Self(connection))
+        };
+        let silent = "The mail server doesn't answer. Check the host and port in `url`; port 465 needs smtps://.";
+        timeout(OPEN_TIMEOUT, Box::pin(opening)).await.map_err(|_| SendError::unavailable(silent))?
+    }
+
+    /// Sends a mail, and adds the recipients who got it to `sent_to`. Fails unless all of them did.
+    pub async fn send(
+        mut self,
+        from: Address,
+        to: BTreeSet<Address>,
+        content: &[u8],
+        sent_to: &mut BTreeSet<String>,
+    ) -> Result<(), SendError> {
+        let sent = timeout(SEND_TIMEOUT, self.transact(from, to, content, sent_to)).await;
+        let sent = sent.map_err(|_| SendError::transient("The mail server didn't accept the mail in time."))?;
+        let _ = timeout(QUIT_TIMEOUT, self.0.abort()).await;
+        sent
+    }
+
+    async fn transact(
+        &mut self,
+        from: Address,
+        to: BTreeSet<Address>,
+        content: &[u8],
+        sent_to: &mut BTreeSet<String>,
+    ) -> Result<(), SendError> {
+        // Everything but international addresses is encoded as ASCII.
+        let parameters = Vec::from_iter((!content.is_ascii()).then_some(MailParameter::SmtpUtfEight));
+        self.0.command(Mail::new(Some(from), parameters)).await.map_err(|error| {
+            let error = describe(&error);
+            SendError::Unavailable(format!("The mail server refused the sender: {error}. Check `from` and the login."))
+        })?;
+        let (mut accepted, mut refused, mut is_temporary) = (Vec::new(), Vec::new(), false);
+        for address in to {
+            match self.0.command(Rcpt::new(address.clone(), Vec::new())).await {
+                Ok(_) => accepted.push(address.to_string()),
+                Err(error) if error.status().is_some() => {
+                    is_temporary |= error.is_transient();
+                    refused.push(format!("{address} ({})", describe(&error)));
+                }
+                Err(error) => return Err(connection_failed(error)),
+            }
+        }
+        if !accepted.is_empty() {
+            self.0.command(Data).await.map_err(content_refused)?;
+            self.0.message_iter(content.chunks(CHUNK_BYTES)).await.map_err(content_refused)?;
+            sent_to.extend(accepted);
+        }
+        if refused.is_empty() {
+            return Ok(());
+        }
+        let text = format!("The mail server refused {}. Check `to`.", refused.join(", "));
+        if sent_to.is_empty() {
+            return Err(SendError::Unavailable(text));
+        }
+        // One wrong address must not delay the later mails to all others.
+        let text = format!("{text} The other recipients got the mail.");
+        Err(if is_temporary { SendError::Transient(text) } else { SendError::Permanent(text) })
+    }
+}
+
+async fn connect(
+    server: &MailServer,
+    ca_cert: Option<String>,
+    name: &ClientId,
+) -> Result<AsyncSmtpConnection, SendError> {
+    let host = server.host.clone();
+    let parameters = move || tls_parameters(host, ca_cert.as_deref());
+    let (tls, starttls) = match server.encryption {
+        MailEncryption::Tls => (Some(blocking(parameters).await?), None),
+        MailEncryption::StartTls => (None, Some(blocking(parameters).await?)),
+        MailEncryption::None => (None, None),
+    };
+    let address = (server.host.clone(), server.port);
+    let connecting = AsyncSmtpConnection::connect_tokio1(address, Some(CONNECT_TIMEOUT), name, tls, None);
+    let mut connection = connecting.await.map_err(connection_failed)?;
+    if let Some(parameters) = starttls {
+        if !connection.can_starttls() {
+            return Err(SendError::unavailable(
+                "The mail server doesn't offer STARTTLS, so nothing was sent. Use a port with TLS. For a trusted relay \
+                 that needs no login, you can add ?tls=none to `url`.",
+            ));
+        }
+        connection.starttls(parameters, name).await.map_err(connection_failed)?;
+    }
+    Ok(connection)
+}
+
+/// Blocks while it reads certificates.
+fn tls_parameters(host: String, ca_cert: Option<&str>) -> Result<TlsParameters, SendError> {
+    let mut parameters = TlsParameters::builder(host);
+    if let Some(ca_cert) = ca_cert {
+        let authorities = Certificate::from_pem(&certificates::read(ca_cert)?).map_err(|_| certificates::invalid())?;
+        parameters = parameters.add_root_certificate(authorities);
+    }
+    parameters.build_rustls().map_err(connection_failed)
+}
+
+fn connection_failed(error: Error) -> SendError {
+    let error = describe(&error);
+    SendError::Unavailable(format!("Can't reach the mail server: {error}. {}", certificates::advice(&error)))
+}
+
+fn content_refused(error: Error) -> SendError {
+    let text = format!("The mail server didn't accept the mail: {}.", describe(&error));
+    if error.is_permanent() { SendError::Permanent(text) } else { SendError::Transient(text) }
+}
+
+fn describe(error: &Error) -> String {
+    // The parser's error could quote the greeting of another service.
+    if error.is_response() {
+        return "its response is incomplete or isn't SMTP".to_owned();
+    }
+    let cause = std::iter::successors(error.source(), |&cause| cause.source()).last();
+    let cause = cause.map_or_else(|| error.to_string(), ToString::to_string);
+    let code = error.status().map(|code| format!("{code} ")).unwrap_or_default();
+    format!("{code}{}", cause.trim_end_matches('.'))
+}
