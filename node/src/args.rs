@@ -11,6 +11,7 @@ use model::ConfigDuration;
 
 use crate::api_client::ApiClient;
 use crate::config::{LogFormat, parse_address};
+use crate::crontab_import::CrontabArguments;
 use crate::host::{HostCommand, LocalNode};
 use crate::pack_validate::ValidateArguments;
 use crate::schema_export::SchemaArguments;
@@ -112,7 +113,7 @@ pub struct RuleTestArguments {
 
 #[derive(Debug, Subcommand)]
 pub enum PackCommand {
-    /// Create a pack with an action, a workflow, a rule and their tests.
+    /// Create a pack with an action, a workflow, a rule and their tests, or from a crontab.
     New(PackNewArguments),
     /// Run the tests of a pack's workflows, rules and Python code. No node is needed.
     ///
@@ -139,6 +140,8 @@ pub struct PackNewArguments {
     /// Author in pack.yaml [default: $USER].
     #[arg(long)]
     pub author: Option<String>,
+    #[command(flatten)]
+    pub crontab: CrontabArguments,
 }
 
 #[derive(Debug, Args)]

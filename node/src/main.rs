@@ -7,6 +7,7 @@ mod cluster;
 mod command;
 mod config;
 mod console;
+mod crontab_import;
 mod data_dir;
 mod fingerprints;
 mod health;

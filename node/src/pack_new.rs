@@ -1,7 +1,8 @@
-//! `squall pack new`: creates a pack from `node/pack-template`.
+//! `squall pack new`: creates a pack from `node/pack-template`, or from a crontab.
 
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{ErrorKind, Write};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
@@ -9,8 +10,11 @@ use api::file_schemas::FileKind;
 use content::pack_dir::is_pack_ref;
 
 use crate::args::PackNewArguments;
-use crate::command::print;
-use crate::system_packs;
+use crate::command::{ExitError, print};
+use crate::{crontab_import, system_packs};
+
+/// Exit code if the pack was created without some lines of the crontab.
+const INCOMPLETE_IMPORT: u8 = 3;
 
 macro_rules! templates {
     ($($path:literal),* $(,)?) => { &[$(($path, include_str!(concat!("../pack-template/", $path)))),*] };
@@ -42,19 +46,34 @@ pub fn run(arguments: &PackNewArguments) -> Result<()> {
     let is_empty = is_empty(directory).with_context(|| format!("can't create a pack in {shown}"))?;
     ensure!(is_empty, "{shown} already exists and is not empty");
     let user = || std::env::var("USER").ok().filter(|user| !user.is_empty());
-    let author = serde_json::to_string(arguments.author.clone().or_else(user).as_deref().unwrap_or("unknown"))?;
-    for (file, text) in TEMPLATES {
-        write(&directory.join(file), &text.replace("PACK_REF", &name).replace("PACK_AUTHOR", &author))?;
+    let author = arguments.author.clone().or_else(user).unwrap_or_else(|| "unknown".to_owned());
+    let (created, enter) = (format!("Created the pack {name} in {shown}."), pycompat::shell::quote(&shown));
+    if let Some(file) = &arguments.crontab.from_crontab {
+        let pack = crontab_import::import(file, &name, &author, &arguments.crontab)?;
+        write_pack(directory, pack.files)?;
+        let steps = pack.next_steps.join("\n    ");
+        print(&format!("{created}\n{}\nNext steps:\n\n    cd {enter}\n    {steps}", pack.summary))?;
+        return if pack.is_complete { Ok(()) } else { Err(ExitError(INCOMPLETE_IMPORT).into()) };
+    }
+    let author = serde_json::to_string(&author)?;
+    let fill = |text: &str| text.replace("PACK_REF", &name).replace("PACK_AUTHOR", &author);
+    write_pack(directory, TEMPLATES.iter().map(|&(file, text)| (file.to_owned(), fill(text))))?;
+    print(&format!(
+        "{created} Next steps:\n\n  cd {enter}\n  squall pack validate .\n  squall pack test -x .\n  \
+         st2 pack install .\n  st2 run {name}.welcome name=Ana"
+    ))
+}
+
+/// Writes texts to their paths in the pack, and adds the schemas for editors.
+fn write_pack(directory: &Path, files: impl IntoIterator<Item = (String, String)>) -> Result<()> {
+    for (file, text) in files {
+        write(&directory.join(file), &text)?;
     }
     for kind in FileKind::ALL {
         let schema = content::file_schemas::schema(kind);
         write(&directory.join(format!(".schemas/{}.json", kind.as_str())), &format!("{schema:#}\n"))?;
     }
-    print(&format!(
-        "Created the pack {name} in {shown}. Next steps:\n\n  cd {}\n  squall pack validate .\n  squall pack test -x .\n  \
-         st2 pack install .\n  st2 run {name}.welcome name=Ana",
-        pycompat::shell::quote(&shown)
-    ))
+    Ok(())
 }
 
 /// Returns `true` if a directory is missing, or contains nothing but a git repository.
@@ -66,6 +85,8 @@ fn is_empty(directory: &Path) -> std::io::Result<bool> {
 }
 
 fn write(path: &Path, text: &str) -> Result<()> {
-    let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(path, text));
+    let mode = if text.starts_with("#!") { 0o777 } else { 0o666 };
+    let create = || fs::OpenOptions::new().write(true).create_new(true).mode(mode).open(path);
+    let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| create()?.write_all(text.as_bytes()));
     written.with_context(|| format!("can't write {}", path.display()))
 }
