@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Maintains the manual. The programs are those in `SQUALL_TEST_BIN_DIR`, by default the debug build.
 #   scripts/manual.sh test        checks links and generated pages, and runs the examples against a node
+#   scripts/manual.sh run PAGE... runs only these recipes, such as docs/recipes/poll-a-job.md
 #   scripts/manual.sh generate    writes the generated pages
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -22,19 +23,24 @@ generate() {
     "$python" scripts/generate_reference.py "$programs" "$@"
 }
 
+run_examples() { # recipes...
+    local ansible=$target/debian-ansible-venv
+    # Debian 12's version, which the end-to-end tests also install there.
+    (flock 9 && venv_install "$ansible" ansible-core==2.14.18) 9>"$ansible.lock"
+    PATH=$PATH:$ansible/bin python3 tests/manual/examples.py "$programs" "$@"
+}
+
 case ${1:-} in
 test)
     python3 tests/manual/links.py
     generate --check
     python3 tests/manual/expressions.py "$programs"
-    # Debian 12's version, which the end-to-end tests also install there.
-    ansible=$target/debian-ansible-venv
-    (flock 9 && venv_install "$ansible" ansible-core==2.14.18) 9>"$ansible.lock"
-    PATH=$PATH:$ansible/bin python3 tests/manual/examples.py "$programs"
+    run_examples
     ;;
+run) run_examples "${@:2}" ;;
 generate) generate ;;
 *)
-    echo "usage: $0 test|generate" >&2
+    echo "usage: $0 test|run PAGE...|generate" >&2
     exit 2
     ;;
 esac

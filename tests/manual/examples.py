@@ -1,11 +1,14 @@
 """Runs the examples of the manual against a node, in one shell, as a reader would.
 
-* A `yaml` or `python` block whose first line is a comment with a file name is saved under that name.
+* A `yaml`, `python` or `text` block whose first line is a comment with a file name is saved under that name.
 * In a `console` block, lines that start with `$ ` are commands, which must succeed. Other lines must occur in the
   command's output, in order; `...` matches any text.
 * An ID in the expected output matches any ID, and stands for that ID in the later commands of the page.
 * `list` and `get` commands are repeated until their output matches, because events are processed asynchronously.
+* A `text` block that starts with `To: ` is a mail, which must arrive exactly once. It is matched like output.
 * Other blocks, such as `sh`, aren't run.
+
+Usage: examples.py PROGRAMS [RECIPE...]. If recipes are named, only they are run.
 """
 
 from __future__ import annotations
@@ -25,6 +28,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from fleet import missing_requirement, running_fleet
+from mail import MailServer, running_mail_server
 from pages import ROOT, Block, code_blocks
 
 WALKTHROUGHS = ["README.md", "docs/getting-started/first-steps.md", "docs/getting-started/tutorial.md", "docs/guides/sensors.md"]
@@ -32,6 +36,8 @@ WALKTHROUGHS = ["README.md", "docs/getting-started/first-steps.md", "docs/gettin
 RECIPES = sorted(str(page.relative_to(ROOT)) for page in ROOT.glob("docs/recipes/*.md"))
 # These recipes log in to the hosts of `fleet.py`.
 FLEET_RECIPES = ["docs/recipes/approve-a-diff.md", "docs/recipes/roll-out-to-a-fleet.md"]
+# Its first mail follows the next full minute, so the other recipes run in the meantime.
+CRONTAB_RECIPE = "docs/recipes/replace-a-crontab.md"
 # The files on these pages are added to a copy of the tutorial's pack.
 PACK_ADDITIONS = [
     "docs/guides/chatops.md",
@@ -77,7 +83,7 @@ COMMAND_TIMEOUT = 120.0
 STOP_TIMEOUT = 40.0
 POLL_INTERVAL = 0.1
 ID = re.compile(r"\b[0-9a-f]{24}\b")
-FILE_NAME = re.compile(r"# ([\w/.-]+\.(?:yaml|py))\n")
+FILE_NAME = re.compile(r"# ([\w/.-]+\.(?:yaml|py|txt))\n")
 QUERY = re.compile(r"st2 \S+ (list|get)\b")
 
 
@@ -102,6 +108,10 @@ def commands(block: Block) -> list[Command]:
         else:
             found[-1].expected.append(line)
     return found
+
+
+def is_mail(block: Block) -> bool:
+    return block.language == "text" and block.text.startswith("To: ")
 
 
 def match_output(expected: list[str], output: str) -> dict[str, str] | None:
@@ -155,6 +165,8 @@ class Terminal:
 
     shell: subprocess.Popen[bytes]
     replacements: dict[str, str]
+    mail_server: MailServer
+    expected_mails: list[tuple[str, Block]] = field(default_factory=list)
 
     def localize(self, text: str) -> str:
         for documented, private in self.replacements.items():
@@ -182,13 +194,28 @@ class Terminal:
                 raise ExampleError("\n".join(report))
             time.sleep(POLL_INTERVAL)
 
+    def check_mail(self, page: str, block: Block) -> None:
+        expected = self.localize(block.text).splitlines()
+        deadline = time.monotonic() + COMMAND_TIMEOUT
+        while True:
+            mails = self.mail_server.received()
+            count = sum(match_output(expected, mail) is not None for mail in mails)
+            if count == 1:
+                return
+            if count > 1 or time.monotonic() > deadline:
+                raise ExampleError("\n".join([f"{page}:{block.line}: {count} mails match:", *expected, "Received:", *mails]))
+            time.sleep(POLL_INTERVAL)
+
     def follow(self, page: str, blocks: list[Block]) -> None:
         ids: dict[str, str] = {}
         for block in blocks:
             if block.language == "console":
                 for command in commands(block):
                     self.check(page, command, ids)
-            elif block.language in ("yaml", "python") and (name := FILE_NAME.match(block.text)):
+            elif is_mail(block):
+                self.check_mail(page, block)
+                self.expected_mails.append((page, block))
+            elif block.language in ("yaml", "python", "text") and (name := FILE_NAME.match(block.text)):
                 save = f"mkdir -p {Path(name[1]).parent} && printf %s {shlex.quote(block.text)} >{name[1]}"
                 self.check(page, Command(block.line, save), ids)
 
@@ -215,26 +242,56 @@ def check_demo_listings() -> None:
             raise ExampleError(f"{page}:{listing.line}: the rule differs from {DEMO_RULE}")
 
 
-def run_examples(programs: Path, home: Path, fleet: dict[str, str] | None) -> None:
-    environment = reader_environment(programs, home) | (fleet or {})
+def follow_guides(terminal: Terminal) -> None:
+    terminal.follow("REGISTER_EXAMPLES", [Block("console", REGISTER_EXAMPLES, 1)])
+    terminal.follow_pages(WALKTHROUGHS)
+    terminal.follow("COPY_PACK", [Block("console", COPY_PACK, 1)])
+    terminal.follow_pages(PACK_ADDITIONS)
+    terminal.follow("CHECK_ADDITIONS", [Block("console", CHECK_ADDITIONS, 1)])
+
+
+def split_crontab_recipe() -> tuple[list[Block], list[Block]]:
+    """Splits the recipe before its first mail, which may take at most three commands and ten lines."""
+    blocks = code_blocks((ROOT / CRONTAB_RECIPE).read_text())
+    setup = blocks[: next(index for index, block in enumerate(blocks) if is_mail(block))]
+    typed = [command.text for block in setup if block.language == "console" for command in commands(block)]
+    files = [block.text for block in setup if block.language != "console"]
+    if len(typed) > 3 or sum(len(text.splitlines()) for text in typed + files) > 10:
+        raise ExampleError(f"{CRONTAB_RECIPE}: the first mail takes more than three commands or ten lines")
+    return setup, blocks[len(setup) :]
+
+
+def follow_recipes(terminal: Terminal, recipes: list[str]) -> None:
+    setup, rest = split_crontab_recipe() if CRONTAB_RECIPE in recipes else ([], [])
+    go_home = Block("console", "$ cd", 1)
+    terminal.follow(CRONTAB_RECIPE, [go_home, *setup])
+    terminal.follow_pages([page for page in recipes if page != CRONTAB_RECIPE])
+    terminal.follow(CRONTAB_RECIPE, [go_home, *rest])
+    # Finds duplicates that have arrived since.
+    for page, block in terminal.expected_mails:
+        terminal.check_mail(page, block)
+
+
+def run_examples(programs: Path, home: Path, fleet: dict[str, str] | None, mail_server: MailServer, only: list[str]) -> None:
+    environment = reader_environment(programs, home) | (fleet or {}) | mail_server.environment()
     # `make run`, on a free port.
     start_node = [str(programs / "squall"), "dev", "--demo", "--listen", "127.0.0.1:0", "--log-level", "error"]
     with running(start_node, home, environment) as node, running(["bash"], home, environment) as shell:
         greeting = read_until(node, r"(?s)(?P<url>http://127\.0\.0\.1:\d+).*\n *(?P<login>[^\n]*st2 login[^\n]*)\n")
-        terminal = Terminal(shell, {"/tmp/squall-": f"{home}/", "http://127.0.0.1:8080": greeting["url"]})
+        addresses = {"http://127.0.0.1:8080": greeting["url"], "smtp://mail.example.org:587": mail_server.url}
+        terminal = Terminal(shell, {"/tmp/squall-": f"{home}/", **addresses}, mail_server)
         terminal.check("the node's greeting", Command(1, greeting["login"]), {})
-        terminal.follow("REGISTER_EXAMPLES", [Block("console", REGISTER_EXAMPLES, 1)])
-        terminal.follow_pages(WALKTHROUGHS)
-        terminal.follow("COPY_PACK", [Block("console", COPY_PACK, 1)])
-        terminal.follow_pages(PACK_ADDITIONS)
-        terminal.follow("CHECK_ADDITIONS", [Block("console", CHECK_ADDITIONS, 1)])
-        terminal.follow_pages([page for page in RECIPES if fleet or page not in FLEET_RECIPES])
+        if not only:
+            follow_guides(terminal)
+        follow_recipes(terminal, [page for page in only or RECIPES if fleet or page not in FLEET_RECIPES])
 
 
 def main() -> None:
     # Raises `SystemExit`, so that the node is stopped.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
-    if missing := missing_requirement():
+    programs, *only = sys.argv[1:]
+    needs_fleet = any(page in FLEET_RECIPES for page in only or RECIPES)
+    if missing := needs_fleet and missing_requirement():
         if "SQUALL_TEST_NO_SKIPS" in os.environ:
             sys.exit(f"The recipes for fleets need {missing}.")
         print(f"SKIPPED for lack of {missing}: {', '.join(FLEET_RECIPES)}", file=sys.stderr)
@@ -243,8 +300,9 @@ def main() -> None:
         os.chmod(home, 0o755)
         try:
             check_demo_listings()
-            with nullcontext() if missing else running_fleet(Path(home, "servers")) as fleet:
-                run_examples(Path(sys.argv[1]).resolve(), Path(home), fleet)
+            hosts = running_fleet(Path(home, "servers")) if needs_fleet and not missing else nullcontext()
+            with hosts as fleet, running_mail_server(Path(home, "mail")) as mail_server:
+                run_examples(Path(programs).resolve(), Path(home), fleet, mail_server, only)
         except ExampleError as error:
             sys.exit(str(error))
 
