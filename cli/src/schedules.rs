@@ -4,6 +4,7 @@ use api::schedules::{ListSchedules, RunSchedule, Schedule, ScheduleHealth, Sched
 use api_client::IntoRequest;
 use model::EnforcementStatus;
 use model::rule::schedule::TickOutcome;
+use model::trigger::timer;
 use serde_json::{Value, json};
 
 use crate::args::{argument, option, resource_name};
@@ -11,7 +12,7 @@ use crate::command::{Command, columns, width};
 use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::output::{Format, value};
-use crate::terminal::print_line;
+use crate::terminal::{print_line, print_warning};
 
 const COLUMNS: [&str; 5] = ["job", "state", "schedule", "last runs", "duration"];
 /// Widths at which the cells wrap.
@@ -58,7 +59,7 @@ async fn list(context: &Context) -> Result<()> {
 fn row(job: &Schedule) -> Value {
     let zone = job.times.timezone.parse().unwrap_or(chrono_tz::UTC);
     let next =
-        job.times.next_time.map(|at| at.to_datetime().with_timezone(&zone).format("%Y-%m-%d %H:%M %Z").to_string());
+        job.times.next_time.map(|at| at.to_datetime().with_timezone(&zone).format("%Y-%m-%d %H:%M:%S %Z").to_string());
     let runs = job.runs.as_ref().map_or_else(|| "(no permission)".to_owned(), |runs| runs.iter().map(symbol).collect());
     json!({
         "job": format!("{}\nruns {}", job.reference, job.action),
@@ -103,4 +104,12 @@ async fn run(context: &Context) -> Result<()> {
     let advice = start.execution.map(|id| format!(". To follow it, run: st2 execution tail {id}")).unwrap_or_default();
     print_line(&context.style.format.data(&json!(start)).unwrap_or_else(|| format!("{}{advice}", start.message)));
     Ok(())
+}
+
+/// Prints a warning if the execution is an unsuccessful run of a job, whose state a re-run won't change.
+pub fn warn_of_rerun(execution: &Value) {
+    if execution["status"] != "succeeded" && timer::TYPES.contains(&value::text(execution, "trigger.type")) {
+        let rule = value::text(execution, "rule.ref");
+        print_warning(&format!("A re-run doesn't clear the job's failure. For that, use: st2 schedule run {rule}"));
+    }
 }

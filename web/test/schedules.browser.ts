@@ -67,6 +67,11 @@ it("shows failed runs on the pages of the action and of the rules", async () => 
   await checkAccessibility(page);
   await page.getByRole("link", { name: "Add schedule" }).click();
   await page.locator('input[value="core.local"]').waitFor();
+  await page.goBack();
+  await page.getByRole("link", { name: "error: disk full", exact: true }).click();
+  await page.getByRole("button", { name: "Re-run", exact: true }).click();
+  await page.getByRole("link", { name: "run its schedule now" }).click();
+  await page.waitForURL("/schedules?q=jobs.report");
   await page.goto("/rules?q=jobs.report");
   await page.getByRole("img", { name: "1 fired, 1 failed" }).waitFor();
   expect(faults).toEqual([]);

@@ -50,7 +50,7 @@ async fn jobs_are_listed_run_and_measured_within_each_users_rights() -> Result<(
     let own = &listed(operator, "db.backup ok").await[0];
     assert_eq!(json!([own["may_run"], own["may_mute"], own["may_edit"]]), json!([true, true, false]));
     let table = st2(admin, "schedule list --action core.local", &json!({})).await?;
-    for part in ["failing", "at 03:00 every day in 2098", "2098-01-01 03:00 CET", "| X ", "disk full"] {
+    for part in ["failing", "at 03:00 every day in 2098", "2098-01-01 03:00:00 CET", "| X ", "disk full"] {
         assert!(table.contains(part) && !table.contains("db.backup"), "{part}: {table}");
     }
     let printed: Value = serde_json::from_str(&st2(admin, "schedule list --pack db --json", &json!({})).await?)?;
@@ -62,6 +62,10 @@ async fn jobs_are_listed_run_and_measured_within_each_users_rights() -> Result<(
         json!([activity["ops.backup"]["failed_runs"][6], activity["db.backup"]["failed_runs"][6]]),
         json!([1, 0])
     );
+
+    let rerun = format!("execution re-run --async {}", failed["execution"].as_str().context("an id")?);
+    let output = st2(admin, &rerun, &json!({})).await?;
+    assert!(output.contains("st2 schedule run ops.backup"), "{output}");
 
     check_user_without_executions(&teams).await?;
     check_metrics(admin).await?;
