@@ -7,7 +7,9 @@ use model::schema::MASK;
 use store::Order;
 
 use crate::http::route::RouteAccess::CheckedByHandler;
-use crate::http::{Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Spec, View};
+use crate::http::{
+    ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Spec, View,
+};
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<crate::http::Route> {
@@ -46,7 +48,13 @@ impl Handler for TestRoute {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<RouteTest>> {
         let route = ctx.by_ref::<model::Route>().await?;
-        ctx.require(Permission::ActionExecute, Target::action(&route.reference))?;
+        ctx.require(Permission::ActionExecute, Target::action(&route.reference)).map_err(|error| {
+            let fault = format!(
+                "Testing this route requires the permission \"action_execute\" on the pack \"{}\".",
+                route.pack
+            );
+            ApiError { fault, ..error }
+        })?;
         let error = domain::routes::send_sample(ctx.services(), &route, &ctx.identity.user).await?;
         Response::json(&RouteTest { delivered: error.is_none(), error })
     }

@@ -47,7 +47,7 @@ pub(super) async fn process(engine: &RulesEngine, instance: Arc<Versioned<Trigge
 /// With `apart`, each execution is stored in a commit of its own, because together they are too large.
 async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>>, apart: bool) -> Result<()> {
     let services = &engine.services;
-    domain::routes::on_event(services, instance).await?;
+    domain::rules::route_events::on_event(services, instance).await?;
     let Some(rules) = engine.rules.get(services, &instance.trigger).await? else {
         return end(services, instance, InstanceStatus::Processed, Vec::new(), Vec::new()).await;
     };

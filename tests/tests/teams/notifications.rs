@@ -12,7 +12,8 @@ fn pack(name: &str, smtp: &SmtpServer) -> Value {
     manifest["edition"] = 2.into();
     let mut mail = smtp.route(&format!("{name}@example.test"));
     mail["password"] = "{{ config_context.password }}".into();
-    let script = "echo a,b >$SQUALL_OUTPUT_DIR/r.csv; echo 'error: \"orders\" is locked' >&2; exit {{ code }}";
+    let script =
+        "echo a,b >$SQUALL_OUTPUT_DIR/r.csv; echo step one; echo 'error: \"orders\" is locked' >&2; exit {{ code }}";
     let job = format!("{name}.job");
     let send = json!({
         "route": format!("{name}.mail"), "subject": "Report", "text": "Made with <% ctx(token) %>",
@@ -41,9 +42,10 @@ fn pack(name: &str, smtp: &SmtpServer) -> Value {
     })
 }
 
-async fn install(api: &Api, name: &str, smtp: &SmtpServer) -> Result<()> {
-    st2(api, "pack install .", &pack(name, smtp)).await?;
-    expect(api, 200, &format!("PUT /configs/{name}"), json!({"password": PASSWORD})).await.map(drop)
+async fn install(api: &Api, name: &str, smtp: &SmtpServer) -> Result<String> {
+    let output = st2(api, "pack install .", &pack(name, smtp)).await?;
+    expect(api, 200, &format!("PUT /configs/{name}"), json!({"password": PASSWORD})).await?;
+    Ok(output)
 }
 
 async fn run(api: &Api, action: &str, parameters: Value) -> Result<Value> {
@@ -80,6 +82,7 @@ async fn routes_report_each_change_once_and_only_to_its_team() -> Result<()> {
     let first = run(ana, "db.job", json!({"code": 1})).await?;
     let text = received(&smtp, "db", "Failed: db.job").await.text;
     assert!(text.contains("\"orders\" is locked") && text.contains(first["web_url"].as_str().unwrap()), "{text}");
+    assert!(text.contains("Exit code") && text.contains("step one"), "{text}");
     for code in [1, 1, 0, 0] {
         run(ana, "db.job", json!({"code": code})).await?;
     }
@@ -93,7 +96,7 @@ async fn routes_report_each_change_once_and_only_to_its_team() -> Result<()> {
     assert!(report.text.contains("Made with ********"), "{report:?}");
     assert_eq!(report.attachments["r.csv"], b"a,b\n");
     let text = received(&smtp, "zebra", "Reminder: Publish").await.text;
-    assert!(text.contains("Approvers") && text.contains("Expires"), "{text}");
+    assert!(["Approvers", "Expires", "st2 inquiry approve"].iter().all(|part| text.contains(part)), "{text}");
     received(&smtp, "ops", "Reminder: Publish").await;
 
     for route in ["zebra.mail", "ops.mail"] {
@@ -164,12 +167,16 @@ async fn route_files_are_checked_tested_and_removed() -> Result<()> {
 
     expect(zoe, 200, "PUT /keys/zebra.smtp", json!({"name": "zebra.smtp", "value": PASSWORD, "secret": true})).await?;
     files["routes/extra.yaml"] = mail_with("password", "{{ st2kv.system['zebra.smtp'] | decrypt_kv }}");
+    files["routes/extra.yaml"]["events"] = json!(["failed", "recovered"]);
     st2(ana, "pack install .", &files).await?;
-    for (route, reason) in [("db.extra", "zebra.smtp"), ("db.mail", "\"password\" can't be rendered")] {
+    for (route, reason) in [("db.extra", "zebra.smtp"), ("db.mail", "st2 pack config db")] {
         let error = refusal(ana, &format!("route test {route}"), none).await?;
         assert!(error.contains(reason), "{error}");
     }
-    install(ana, "db", &smtp).await?;
+    let output = install(ana, "db", &smtp).await?;
+    assert!(output.contains("renaming the route db.extra"), "{output}");
+    let error = refusal(zoe, "route test db.mail", none).await?;
+    assert!(error.contains("Testing this route requires"), "{error}");
     assert!(st2(ana, "route test db.mail", none).await?.contains("Delivered"));
     received(&smtp, "db", "Test of the route db.mail").await;
     let list = st2(ana, "route list", none).await?;
@@ -181,10 +188,16 @@ async fn route_files_are_checked_tested_and_removed() -> Result<()> {
         "old/routes/static.yaml": [{"to": "10.0.0.0/8"}],
         "old/routes/template.yaml": "{% for route in routes %}",
         "old/routes/similar.yaml": {"name": "similar", "webhook": {"path": "/a"}, "events": ["failed"]},
-        "old/routes/real.yaml": {"name": "real", "webhook": hook},
+        "old/routes/real.yaml": {"name": "real", "webhook": hook, "packs": ["bd"], "actions": ["old.gone", "db.job"]},
+        "old/rules/tell.yaml": {
+            "name": "tell", "trigger": {"type": "core.st2.webhook", "parameters": {"url": "old"}},
+            "action": {"ref": "core.notify", "parameters": {"route": "old.rael", "subject": "Hello"}},
+        },
     });
     let applied = st2(admin, "apply -f squall.yaml --yes", &old).await?;
-    assert!(applied.contains("isn't a valid route"), "{applied}");
+    for warning in ["isn't a valid route", "\"bd\" isn't installed", "old.gone", "add \"db\" to packs", "old.rael"] {
+        assert!(applied.contains(warning), "{warning}: {applied}");
+    }
     assert_eq!(admin.get("/v1/routes?pack=old").await?.as_array().map(Vec::len), Some(1));
     old["old/routes/real.yaml"]["events"] = json!(["faild"]);
     assert!(refusal(admin, "apply -f squall.yaml --yes", &old).await?.contains("faild"));

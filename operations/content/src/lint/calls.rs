@@ -47,6 +47,7 @@ impl Call {
             findings.warning(Code::DisabledAction, self.action_place.clone(), message);
         }
         check_caller(action, calling_pack, &self.action_place, findings);
+        super::routes::check_call(self, known, findings);
         super::http_bodies::check_call(self, action, findings);
         let signature = Signature { action: &self.action, parameters: known.parameters(action) };
         let none = Object::new();

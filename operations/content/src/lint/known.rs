@@ -32,6 +32,8 @@ pub struct PackInterface {
     pub has_invalid_triggers: bool,
     /// `None` if the schema is invalid.
     pub config_keys: Option<Vec<String>>,
+    /// Refs of the routes; `None` unless all of the pack's files were read.
+    pub routes: Option<Vec<String>>,
 }
 
 impl PackInterface {

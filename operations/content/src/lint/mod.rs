@@ -171,6 +171,7 @@ impl Run {
     fn missing_packs(&self) -> BTreeSet<String> {
         let references = self.references().into_iter();
         let packs = references.filter_map(|reference| reference.split_once('.')).map(|(pack, _)| pack).chain(["core"]);
+        let packs = packs.chain(self.source.of_kind(FileKind::Route).flat_map(|route| routes::names(route, "packs")));
         packs.filter(|pack| !self.known.packs.contains_key(*pack)).map(str::to_owned).collect()
     }
 
@@ -193,7 +194,7 @@ impl Run {
                 FileKind::Rule => rules::check(file, &known, &mut findings),
                 FileKind::Alias => aliases::check(file, &known, &mut findings),
                 FileKind::Policy => policies::check(file, &known, &mut findings),
-                FileKind::Route => routes::check(file, &known, &mut findings),
+                FileKind::Route => routes::check(file, &source, &known, &mut findings),
                 FileKind::Webhook => rules::check_webhook(file, &source, &mut findings),
                 FileKind::Sensor => {
                     let (place, variables) = (file.place.at("pool"), Some(pools::SENSOR_VARIABLES.to_vec()));

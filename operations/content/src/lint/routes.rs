@@ -1,23 +1,73 @@
 //! Checks of routes.
 
+use api::file_schemas::FileKind;
 use budget::Budget;
 use domain::DomainError;
-use model::{Route, Timestamp};
+use model::route::NOTIFY_ACTION;
+use model::{NamePattern, Route, Timestamp};
+use serde_json::Value;
 
+use super::calls::Call;
 use super::findings::{Findings, Place};
 use super::known::Known;
 use super::report::Code;
 use super::source::{Metadata, PackSource};
 use super::templates::{Scope, check_config};
-use crate::checks;
+use crate::checks::{self, suggest};
 use crate::pack_dir::read_object;
 
-pub fn check(route: &Metadata, known: &Known, findings: &mut Findings) {
+pub fn check(route: &Metadata, source: &PackSource, known: &Known, findings: &mut Findings) {
     let scope = Scope { variables: Some(vec!["st2kv", "config_context"]), keeps_invalid_text: false };
     for field in Route::DESTINATIONS {
         let (settings, place) = (&route.content[field], route.place.at(field));
         scope.check(settings, &place, findings);
         check_config(settings, &place, route.text("/pack"), known, findings);
+    }
+    if known.packs.get(route.text("/pack")).is_some_and(|pack| pack.routes.is_some()) {
+        check_selection(route, source, known, findings);
+    }
+}
+
+/// Returns the entries of `packs` or `actions` that aren't patterns.
+pub fn names<'a>(route: &'a Metadata, field: &str) -> Vec<&'a str> {
+    let entries = route.content[field].as_array().into_iter().flatten();
+    entries.filter_map(Value::as_str).filter(|name| !name.ends_with('*')).collect()
+}
+
+/// Warns of packs and actions that the route can never report on.
+fn check_selection(route: &Metadata, source: &PackSource, known: &Known, findings: &mut Findings) {
+    for pack in names(route, "packs") {
+        if known.is_installation && !known.packs.contains_key(pack) {
+            let message = format!("The pack \"{pack}\" isn't installed, so the route has nothing to report on it.");
+            findings.warning(Code::UnknownPack, route.place.at("packs").word(pack), message);
+        }
+    }
+    let packs = model::texts(route.content.get("packs"));
+    for action in names(route, "actions") {
+        let Some((pack, name)) = action.split_once('.') else { continue };
+        let place = route.place.at("actions").word(action);
+        let is_covered = pack == route.text("/pack")
+            || packs.iter().any(|pattern| NamePattern::from(pattern.as_str()).matches(pack))
+            || source.of_kind(FileKind::Rule).any(|rule| rule.text("/action/ref") == action);
+        if let Some(found) = known.packs.get(pack).filter(|found| !found.actions.contains_key(name)) {
+            let message =
+                format!("The action \"{action}\" doesn't exist.{}", suggest::hint(name, found.actions.keys()));
+            findings.warning(Code::UnknownAction, place, message);
+        } else if !is_covered {
+            let message = format!("No rule of this pack runs \"{action}\". To report on it, add \"{pack}\" to packs.");
+            findings.warning(Code::IgnoredValue, place, message);
+        }
+    }
+}
+
+/// Warns if a call of `core.notify` names a route that its pack doesn't have.
+pub fn check_call(call: &Call, known: &Known, findings: &mut Findings) {
+    let is_constant = |route: &&str| call.action == NOTIFY_ACTION && !route.contains(['{', '<']);
+    let Some(route) = call.input["route"].as_str().filter(is_constant) else { return };
+    let routes = route.split_once('.').and_then(|(pack, _)| known.packs.get(pack)?.routes.as_ref());
+    if let Some(routes) = routes.filter(|routes| !routes.iter().any(|known| known == route)) {
+        let message = format!("The route \"{route}\" doesn't exist.{}", suggest::hint(route, routes));
+        findings.warning(Code::InvalidParameter, call.input_place.at("route"), message);
     }
 }
 

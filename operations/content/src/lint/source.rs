@@ -88,6 +88,9 @@ impl PackSource {
             }
         }
         source.check_duplicates(findings);
+        let routes =
+            source.of_kind(FileKind::Route).map(|file| format!("{}.{}", file.text("/pack"), file.text("/name")));
+        source.interface.routes = Some(routes.collect());
         source
     }
 

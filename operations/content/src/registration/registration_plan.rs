@@ -212,6 +212,17 @@ impl RegistrationPlan {
 
     /// Warns of what removed, disabled and changed rules lose of their flow control.
     async fn warn_of_lost_state(&mut self, run: &PackRegistration<'_>) -> Result<()> {
+        for resource in &self.dropped {
+            let PackResource::Route(route) = resource else { continue };
+            let waiting = domain::outbox::status(run.services, &route.reference).await?.waiting;
+            if waiting > 0 || route.reports(model::route::RouteEvent::Recovered) {
+                self.warnings.push(format!(
+                    "Removing or renaming the route {} gives up its waiting messages ({waiting} now), and it won't \
+                     report the recovery of jobs that are failing.",
+                    route.reference
+                ));
+            }
+        }
         let dropped: HashSet<Id> = self.dropped.iter().map(PackResource::id).collect();
         for (key, stored) in &self.stored {
             let PackResource::Rule(old) = stored else { continue };

@@ -8,9 +8,9 @@ use serde::Deserialize;
 use store::StoreExt;
 
 use super::audience::{Job, Subject, rule_of};
-use super::events::payload;
 use super::messages::{facts, job_facts, time};
 use crate::triggers::ownership::team_of_inquiry;
+use crate::triggers::payload;
 use crate::{Result, Services, outbox};
 
 /// The field that the events of all inquiries have.
@@ -19,7 +19,7 @@ struct InquiryEvent {
     id: Id,
 }
 
-pub(super) async fn on_request(services: &Services, instance: &TriggerInstance) -> Result<()> {
+pub(crate) async fn on_request(services: &Services, instance: &TriggerInstance) -> Result<()> {
     let Some(InquiryEvent { id }) = payload(instance) else { return Ok(()) };
     let inquiry = services.store.read::<Execution>(id).await?;
     let Some(inquiry) = inquiry.filter(|inquiry| !inquiry.status.is_completed()) else { return Ok(()) };
@@ -64,6 +64,7 @@ fn approval_message(job: &Job, approval: &ApprovalRequest) -> Notification {
         ("Approvers", Some(approval.users.join(", "))),
         ("Roles", Some(approval.roles.join(", "))),
         ("Expires", approval.expires_at.map(time)),
+        ("To approve", Some(format!("st2 inquiry approve {}", approval.id))),
     ]));
     message
 }

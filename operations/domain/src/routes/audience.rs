@@ -10,7 +10,7 @@ use crate::triggers::ownership::team_of_report;
 use crate::{Result, Services};
 
 /// The work that an event is about.
-pub(super) struct Subject<'a> {
+pub(crate) struct Subject<'a> {
     pub action: &'a str,
     pub rule: Option<&'a str>,
     /// The outermost workflow around the action, whose pack counts too.
@@ -23,7 +23,7 @@ pub(super) struct Subject<'a> {
 
 /// A job as one route sees it: the runs of a rule, or those of an action that no visible rule has started.
 #[derive(Clone)]
-pub(super) struct Job {
+pub(crate) struct Job {
     pub route: Arc<Route>,
     pub action: String,
     pub rule: Option<String>,
@@ -40,7 +40,7 @@ impl Job {
     }
 }
 
-pub(super) fn rule_of(execution: &Execution) -> Option<&str> {
+pub(crate) fn rule_of(execution: &Execution) -> Option<&str> {
     execution.cause.as_ref().map(|cause| cause.rule_ref.as_str())
 }
 
@@ -84,7 +84,7 @@ impl<'a> Subject<'a> {
 }
 
 /// Returns the jobs whose health depends on the outcome of an execution; none for an ordinary task.
-pub(super) async fn jobs_of_run(services: &Services, run: &Execution) -> Result<Vec<Job>> {
+pub(crate) async fn jobs_of_run(services: &Services, run: &Execution) -> Result<Vec<Job>> {
     if (run.parent.is_some() && !run.is_called_from_outside()) || run.context.server.choices_for.is_present() {
         return Ok(Vec::new());
     }

@@ -60,7 +60,7 @@ async fn render(services: &Services, route: &Route) -> Result<ResolvedRoute> {
     };
     let (rendered, decrypted) = render_as(services, reader, &vars, |context| {
         context.requiring_keys(true, |context| {
-            Renderer { context, external: &external, has_team: team.is_some() }.destination(route)
+            Renderer { context, external: &external, pack: &route.pack, has_team: team.is_some() }.destination(route)
         })
     })
     .await?;
@@ -90,6 +90,7 @@ fn add_credentials(secrets: &mut SecretTexts, destination: &Destination) {
 struct Renderer<'a, 'c> {
     context: &'a expr::Context<'c>,
     external: &'a SecretValues,
+    pack: &'a str,
     has_team: bool,
 }
 
@@ -157,7 +158,10 @@ impl Renderer<'_, '_> {
         let text = if reference::occurs_in(template) {
             self.external.expand(template).map(Option::unwrap_or_default).map_err(|error| error.to_string())
         } else {
-            expr::render_text(template, self.context).map_err(|error| error.to_string())
+            expr::render_text(template, self.context).map_err(|error| match template.contains("config_context") {
+                true => format!("{error}. If a setting is missing, run \"st2 pack config {}\".", self.pack),
+                false => error.to_string(),
+            })
         };
         let text = text.map_err(|error| format!("The route's \"{field}\" can't be rendered: {error}"))?;
         Ok(Some(text).filter(|text| !text.is_empty()))

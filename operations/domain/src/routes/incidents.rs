@@ -1,5 +1,6 @@
 //! Stores each change of an incident in one commit with the message that reports it.
 
+use futures::future::BoxFuture;
 use model::outbox::Notification;
 use model::route::RouteEvent;
 use model::route::incident::{Incident, Problem};
@@ -14,7 +15,7 @@ use crate::{Result, Services};
 /// Number of executions that are searched for a success that has overtaken a problem.
 const MAX_SEARCHED_RUNS: u64 = 10;
 
-pub(super) async fn on_problem(services: &Services, jobs: &[Job], report: &ProblemReport) -> Result<()> {
+pub(crate) async fn on_problem(services: &Services, jobs: &[Job], report: &ProblemReport) -> Result<()> {
     let event = match report.problem {
         Problem::Failed => RouteEvent::Failed,
         Problem::Late => RouteEvent::Late,
@@ -31,7 +32,24 @@ pub(super) async fn on_problem(services: &Services, jobs: &[Job], report: &Probl
     Ok(())
 }
 
-pub(super) async fn on_success(services: &Services, job: &Job, run: &Execution) -> Result<()> {
+/// Ends the incidents of an execution's job if it has succeeded.
+pub(crate) fn on_completed<'a>(services: &'a Services, run: &'a Execution) -> BoxFuture<'a, Result<()>> {
+    Box::pin(async move {
+        if run.status != Status::Succeeded {
+            return Ok(());
+        }
+        for job in jobs_of_run(services, run).await? {
+            on_success(services, &job, run).await?;
+            if job.rule.is_some() {
+                // The action may also have failed when somebody ran it by hand.
+                on_success(services, &Job { rule: None, ..job }, run).await?;
+            }
+        }
+        Ok(())
+    })
+}
+
+async fn on_success(services: &Services, job: &Job, run: &Execution) -> Result<()> {
     let Some(at) = run.end_timestamp else { return Ok(()) };
     let decide = |incident: &mut Incident| {
         (incident.on_success(at) && job.route.reports(RouteEvent::Recovered))

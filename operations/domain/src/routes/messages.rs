@@ -10,7 +10,7 @@ const FLAPPING_NOTE: &str =
     "This job keeps failing and recovering. It counts as recovered once it has had no problem for an hour.";
 
 /// A run that has failed, couldn't start or is late.
-pub(super) struct ProblemReport {
+pub(crate) struct ProblemReport {
     pub problem: Problem,
     /// Time at which the run began, or should have.
     pub started_at: Timestamp,
@@ -21,7 +21,7 @@ pub(super) struct ProblemReport {
     pub link: String,
 }
 
-pub(super) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, alert: Alert) -> Notification {
+pub(crate) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, alert: Alert) -> Notification {
     let (kind, headline) = match (report.problem, alert) {
         (Problem::Failed, Alert::First) => (NotificationKind::Failed, "Failed"),
         (Problem::Failed, Alert::Reminder) => (NotificationKind::Failed, "Still failing"),
@@ -37,7 +37,7 @@ pub(super) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, al
     about(job, incident, report.link.clone(), message)
 }
 
-pub(super) fn recovery(job: &Job, incident: &Incident, at: Timestamp, link: String) -> Notification {
+pub(crate) fn recovery(job: &Job, incident: &Incident, at: Timestamp, link: String) -> Notification {
     let (subject, text) = (format!("Recovered: {}", job.name()), format!("{} has succeeded.", job.name()));
     let mut message = Notification::new(NotificationKind::Recovered, subject, text);
     message.facts = facts([("Time", Some(time(at))), ("First problem", Some(time(incident.since)))]);
@@ -52,17 +52,17 @@ fn about(job: &Job, incident: &Incident, link: String, mut message: Notification
     message
 }
 
-pub(super) fn job_facts(job: &Job) -> Vec<Fact> {
+pub(crate) fn job_facts(job: &Job) -> Vec<Fact> {
     facts([("Action", Some(job.action.clone())), ("Rule", job.rule.clone())])
 }
 
 /// Returns the facts that have a value.
-pub(super) fn facts(all: impl IntoIterator<Item = (&'static str, Option<String>)>) -> Vec<Fact> {
+pub(crate) fn facts(all: impl IntoIterator<Item = (&'static str, Option<String>)>) -> Vec<Fact> {
     let fact =
         |(name, value): (&'static str, Option<String>)| Some(Fact::new(name, value.filter(|value| !value.is_empty())?));
     all.into_iter().filter_map(fact).collect()
 }
 
-pub(super) fn time(at: Timestamp) -> String {
+pub(crate) fn time(at: Timestamp) -> String {
     at.to_datetime().format("%Y-%m-%d %H:%M:%S UTC").to_string()
 }

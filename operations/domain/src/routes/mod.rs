@@ -2,16 +2,14 @@
 //!
 //! A message is neither an execution nor an event, so one that can't be delivered causes no other.
 
-mod approvals;
-mod audience;
+pub(crate) mod approvals;
+pub(crate) mod audience;
 mod destination;
-mod events;
-mod incidents;
-mod messages;
+pub(crate) mod incidents;
+pub(crate) mod messages;
 mod sending;
 
 pub(crate) use audience::is_watched;
 pub use destination::{ResolvedRoute, resolve};
-pub(crate) use events::on_completed;
-pub use events::on_event;
+pub(crate) use incidents::on_completed;
 pub use sending::{send, send_sample};

@@ -6,6 +6,7 @@
 pub mod flow_control;
 pub mod jobs;
 pub mod matching;
+pub mod route_events;
 pub mod stopped_timers;
 pub mod trials;
 

@@ -129,6 +129,11 @@ pub fn pending_instance(
     }
 }
 
+/// Reads the payload of a built-in trigger. Returns `None` for one of another form, which an administrator can dispatch.
+pub(crate) fn payload<T: serde::de::DeserializeOwned>(instance: &TriggerInstance) -> Option<T> {
+    serde_json::from_value(instance.payload.clone().into_value()).ok()
+}
+
 async fn check_payload(services: &Services, trigger: &Trigger, payload: &Json) -> Result<()> {
     // The trigger type has StackStorm's schema, which allows no text as the body.
     if trigger.type_ref == Trigger::WEBHOOK_TYPE

@@ -13,7 +13,7 @@ use crate::{DomainError, Result, Services};
 pub const MAX_CAUSE_CHARS: usize = 500;
 const CLEANUP_SECTIONS: [&str; 2] = ["on_failure", "finally"];
 /// Of a larger result, only a few errors of a workflow are parsed, without the results of their tasks.
-const MAX_PARSED_BYTES: u64 = 4 << 20;
+pub(super) const MAX_PARSED_BYTES: u64 = 4 << 20;
 
 #[derive(Debug)]
 pub struct Failure {

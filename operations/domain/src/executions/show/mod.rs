@@ -5,4 +5,5 @@ pub mod failure;
 pub mod fault;
 pub mod file_names;
 pub mod mask;
+pub(crate) mod output_tail;
 pub mod view;

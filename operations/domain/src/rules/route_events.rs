@@ -5,16 +5,16 @@ use model::route::RouteEvent;
 use model::route::incident::Problem;
 use model::rule::schedule::TickOutcome;
 use model::trigger::reports::{LateTick, RuleFailure};
-use model::{Execution, Id, Status, TriggerInstance};
+use model::{Execution, Id, TriggerInstance};
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use store::StoreExt;
 
-use super::audience::{Job, Subject, jobs_of_run};
-use super::messages::{ProblemReport, facts, time};
-use super::{approvals, incidents};
+use crate::executions::show::output_tail::OutputTail;
+use crate::routes::audience::{Job, Subject, jobs_of_run};
+use crate::routes::messages::{ProblemReport, facts, time};
+use crate::routes::{approvals, incidents};
 use crate::triggers::ownership::INQUIRY_TRIGGER;
-use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER};
+use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER, payload};
 use crate::{Result, Services};
 
 /// The fields of the failure trigger's payload that the execution lacks.
@@ -37,32 +37,16 @@ pub async fn on_event(services: &Services, instance: &TriggerInstance) -> Result
     if services.catalog.routes().await?.is_empty() { Ok(()) } else { report.await }
 }
 
-/// Ends the incidents of an execution's job if it has succeeded.
-pub(crate) fn on_completed<'a>(services: &'a Services, run: &'a Execution) -> BoxFuture<'a, Result<()>> {
-    Box::pin(async move {
-        if run.status != Status::Succeeded {
-            return Ok(());
-        }
-        for job in jobs_of_run(services, run).await? {
-            incidents::on_success(services, &job, run).await?;
-            if job.rule.is_some() {
-                // The action may also have failed when somebody ran it by hand.
-                incidents::on_success(services, &Job { rule: None, ..job }, run).await?;
-            }
-        }
-        Ok(())
-    })
-}
-
-/// Returns `None` for a payload of another form, which an administrator can dispatch.
-pub(super) fn payload<T: DeserializeOwned>(instance: &TriggerInstance) -> Option<T> {
-    serde_json::from_value(instance.payload.clone().into_value()).ok()
-}
-
 async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Result<()> {
     let Some(RunFailure { execution_id, cause, task }) = payload(instance) else { return Ok(()) };
     let Some(run) = services.store.read::<Execution>(execution_id).await? else { return Ok(()) };
     let Some(at) = run.end_timestamp else { return Ok(()) };
+    let jobs = jobs_of_run(services, &run).await?;
+    if jobs.is_empty() {
+        return Ok(());
+    }
+    let tail = OutputTail::read(services, &run).await?;
+    let cause = tail.append_to(&cause);
     let report = ProblemReport {
         problem: Problem::Failed,
         started_at: run.start_timestamp,
@@ -71,12 +55,13 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
         facts: facts([
             ("Task", task),
             ("Status", Some(run.status.as_str().to_owned())),
+            ("Exit code", tail.exit_code.map(|code| code.to_string())),
             ("Started by", run.user().filter(|_| run.cause.is_none()).map(str::to_owned)),
             ("Time", Some(time(at))),
         ]),
         link: services.settings.execution_url(run.id),
     };
-    incidents::on_problem(services, &jobs_of_run(services, &run).await?, &report).await
+    incidents::on_problem(services, &jobs, &report).await
 }
 
 async fn on_failed_rule(services: &Services, instance: &TriggerInstance) -> Result<()> {
