@@ -1,4 +1,4 @@
-//! What a route has reported about a job, which decides whether the job's next outcome is worth a message.
+//! The record of a route's messages about a job, which decides whether the next outcome is worth another.
 //!
 //! Outcomes count by the time at which they happened, so one that is repeated or overtaken changes nothing.
 
