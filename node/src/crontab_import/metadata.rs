@@ -7,6 +7,9 @@ use super::mail::{MailRoute, password_key};
 use super::timing::Timing;
 use super::{CrontabArguments, script};
 
+const ACTIONS_COMMENT: &str =
+    "# Only these jobs are reported. Add new jobs here, or remove the list to report the whole pack.";
+
 pub fn manifest(pack: &str, author: &str) -> String {
     let (pack, author) = (scalar(pack), scalar(author));
     format!(
@@ -84,7 +87,11 @@ events: [failed, recovered, late]
         login = login.unwrap_or_default(),
         from = scalar(&route.envelope.from),
         to = list(&route.envelope.to),
-        actions = if actions.is_empty() { String::new() } else { format!("actions: {}\n", list(&actions)) },
+        actions = if actions.is_empty() {
+            String::new()
+        } else {
+            format!("{ACTIONS_COMMENT}\nactions: {}\n", list(&actions))
+        },
     )
 }
 

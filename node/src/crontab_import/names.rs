@@ -1,10 +1,11 @@
 //! Names of jobs, taken from the programs that they run.
 
 const MAX_NAME_BYTES: usize = 40;
-/// Commands that only prepare or guard the job's work.
-const PREPARATIONS: &[&str] = &[
-    "[", "[[", "test", "command", "which", "cd", ".", "source", "export", "set", "umask", "sleep", "for", "fi", "done",
-];
+/// Commands that only prepare the job's work.
+const PREPARATIONS: &[&str] =
+    &["[", "[[", "command", "cd", ".", "source", "export", "set", "umask", "for", "fi", "done"];
+/// Programs that delay or guard the work. They name a job only if it runs nothing else.
+const GUARDS: &[&str] = &["test", "which", "sleep"];
 /// Words that precede the program.
 const PREFIXES: &[&str] = &[
     "if", "then", "else", "elif", "do", "exec", "env", "nice", "ionice", "nohup", "flock", "timeout", "chronic",
@@ -31,7 +32,7 @@ pub fn assign(commands: &[&str]) -> Vec<String> {
     names
 }
 
-/// A program and its last argument, as identifiers.
+/// A program and its last argument before any substitution, as identifiers.
 struct Call {
     program: String,
     argument: Option<String>,
@@ -39,7 +40,10 @@ struct Call {
 
 fn main_call(command: &str) -> Call {
     let unquoted = String::from_iter(command.split('\'').step_by(2));
-    let found = unquoted.split([';', '&', '|']).find_map(call);
+    // In `sh -c 'backup'`, the program is inside the quotes.
+    let texts = [unquoted, command.replace('\'', "")];
+    let calls = texts.iter().flat_map(|text| text.split([';', '&', '|'])).filter_map(call);
+    let found = calls.min_by_key(|call| GUARDS.contains(&call.program.as_str()));
     found.unwrap_or_else(|| Call { program: "job".to_owned(), argument: None })
 }
 
@@ -56,7 +60,8 @@ fn call(command: &str) -> Option<Call> {
         }
         let stem = word.rsplit_once('.').filter(|(_, extension)| extension.len() <= 3).map_or(word, |(stem, _)| stem);
         if let Some(program) = identifier(stem).filter(|_| !PREFIXES.contains(&stem)) {
-            return Some(Call { program, argument: words.rev().find_map(identifier) });
+            let literals = words.take_while(|word| !word.contains(['$', '`', '%']));
+            return Some(Call { program, argument: literals.filter_map(identifier).last() });
         }
     }
 }

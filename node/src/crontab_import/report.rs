@@ -32,6 +32,11 @@ fn mail_notes(jobs: &[Job], routes: &[MailRoute<'_>], arguments: &CrontabArgumen
         format!("Failed and late runs are mailed to {} through {server}.", route.envelope.to.join(", "))
     };
     let mut notes = Vec::from_iter(routes.iter().map(describe));
+    let limited = routes.iter().filter(|route| !route.jobs.is_empty());
+    let files = Vec::from_iter(limited.map(|route| format!("routes/{}.yaml", route.name))).join(" or ");
+    if !files.is_empty() {
+        notes.push(format!("A job that you add later is mailed only if you list it under `actions` in {files}."));
+    }
     if !routes.is_empty() {
         notes.push("The output of successful runs is kept in the history. Unlike cron, Squall doesn't mail it.".into());
     }

@@ -11,6 +11,7 @@ use test_support::TEST_TIMEOUT;
 use test_support::sshd::{Sshd, USER};
 
 const COMMANDS: &str = include_str!("commands.crontab");
+const RECIPE: &str = include_str!("../../../docs/recipes/replace-a-crontab.md");
 const COMMAND_NAMES: [&str; 6] = ["echo", "printenv", "printf", "cat", "ls", "basename"];
 
 /// Imports a crontab, and returns the output. `arguments` start with the pack's name. A pack that results must be valid.
@@ -90,6 +91,34 @@ fn schedules_keep_their_zones_and_get_names() -> Result<()> {
 }
 
 #[test]
+fn jobs_are_named_after_their_programs() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let jobs = [
+        ("sleep 25", "sleep"),
+        ("sleep 5; sh -c '/opt/backup.sh'", "backup"),
+        (r#"echo "$GREET $(date +\%F)""#, "echo"),
+        ("echo hello `id -u ana`", "echo_hello"),
+    ];
+    let printed = import(folder.path(), &jobs.map(|(command, _)| format!("@daily {command}")).join("\n"), "jobs", 0)?;
+    for (_, name) in jobs {
+        assert!(folder.path().join(format!("jobs/actions/{name}.yaml")).exists(), "{name}: {printed}");
+    }
+    Ok(())
+}
+
+#[test]
+fn routes_that_omit_later_jobs_say_so() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    for (pack, second, is_limited) in [("same", "ana", false), ("other", "bob", true), ("silent", "", true)] {
+        let printed = import(folder.path(), &format!("MAILTO=ana\n@daily a\nMAILTO={second}\n@daily b"), pack, 0)?;
+        let route = std::fs::read_to_string(folder.path().join(pack).join("routes/mail.yaml"))?;
+        assert_eq!(printed.contains("under `actions` in routes/mail.yaml"), is_limited, "{printed}");
+        assert_eq!(route.contains("Add new jobs here"), is_limited, "{route}");
+    }
+    Ok(())
+}
+
+#[test]
 fn untranslated_lines_are_listed() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let root = folder.path();
@@ -158,6 +187,16 @@ async fn jobs_run_as_in_cron_and_mail_their_own_recipients() -> Result<()> {
     assert!(first.text.contains("/no/first"), "{}", first.text);
     assert_eq!(second.to, ["c@example.org"]);
     assert_eq!((second.from.as_str(), smtp.mails().len()), ("cron@example.org", 2));
+
+    let (_, rule) = RECIPE.split_once("# jobs/rules/mail_disk_report.yaml\n").unwrap();
+    let rule = rule.split_once("```").unwrap().0.replace("jobs.mail", "mailed.mail").replace("jobs.df", "parked.echo");
+    let mut rule = pycompat::yaml::load(&rule).unwrap();
+    rule["pack"] = json!("parked");
+    install(&node, &api, "MAILTO=\n0 0 30 2 * echo '{\"a\": [1, true, null]}'", "parked").await?;
+    api.post("/v1/rules", &rule).await?;
+    run(&api, "parked.echo").await?;
+    let report = smtp.wait_for("Disk report").await.text;
+    assert!(String::from_iter(report.split_whitespace()).contains(r#"{"a":[1,true,null]}"#), "{report}");
     Ok(())
 }
 
