@@ -142,6 +142,15 @@ impl Addresses {
         }
     }
 
+    /// Returns the authentication service's base URL for this machine; empty if this node doesn't serve it without TLS.
+    pub fn auth_url(&self) -> String {
+        match (self.auth, self.combined) {
+            (Some(auth), _) => format!("http://{}", reachable(auth)),
+            (None, Some(combined)) if self.local.is_none() => format!("http://{}/auth/v1", reachable(combined)),
+            _ => String::new(),
+        }
+    }
+
     fn file(data_dir: &Path) -> PathBuf {
         data_dir.join("addresses.json")
     }

@@ -150,3 +150,14 @@ async fn key_for_a_webhook_is_of_no_other_use() -> Result<()> {
     ensure!(post("/v1/executions", json!({"action": "core.noop"})).await? == 403);
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn squall_env_names_the_address_for_logins() -> Result<()> {
+    let node = node().await?;
+    let script = r#"eval "$("$0" env --data-dir "$HOME")" && : "${ST2_AUTH_URL:?}" && "$1" auth ana --password="$2""#;
+    let mut shell = Command::new("sh");
+    shell.args(["-c", script]).args([binary("squall"), binary("st2")]).arg(node.password());
+    let output = shell.env("HOME", &node.data_dir).env_remove("ST2_AUTH_URL").env_remove("ST2_CONFIG_FILE").output()?;
+    ensure!(output.status.success(), "{output:?}");
+    Ok(())
+}

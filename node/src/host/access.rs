@@ -20,6 +20,8 @@ pub struct LocalAccess {
     pub api_url: String,
     /// Empty if the node serves no event stream without TLS.
     pub stream_url: String,
+    /// Empty if the node accepts no logins without TLS.
+    pub auth_url: String,
     pub token: String,
 }
 
@@ -47,7 +49,12 @@ impl LocalAccess {
         let Some(addresses) = addresses else { return Ok(None) };
         let tokens = ActionTokens::open(&DataDir::open(data_dir)?.action_token_secret())?;
         let token = tokens.issue_operator(SystemClock.now(), ttl);
-        Ok(Some(Self { api_url: addresses.api_url(), stream_url: addresses.stream_url(), token }))
+        Ok(Some(Self {
+            api_url: addresses.api_url(),
+            stream_url: addresses.stream_url(),
+            auth_url: addresses.auth_url(),
+            token,
+        }))
     }
 
     pub fn client(&self) -> Result<ApiClient> {
@@ -77,7 +84,12 @@ fn unnamed_node(dev_data: Option<PathBuf>) -> Error {
 pub fn print_variables(node: &LocalNode, ttl: Duration) -> Result<()> {
     let access = LocalAccess::open(node, ttl)?;
     print(&format!("export ST2_API_URL={}\nexport ST2_AUTH_TOKEN={}", access.api_url, access.token))?;
-    if access.stream_url.is_empty() { Ok(()) } else { print(&format!("export ST2_STREAM_URL={}", access.stream_url)) }
+    for (name, url) in [("ST2_STREAM_URL", &access.stream_url), ("ST2_AUTH_URL", &access.auth_url)] {
+        if !url.is_empty() {
+            print(&format!("export {name}={url}"))?;
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
