@@ -17,7 +17,7 @@ async fn test(context: &Context) -> Result<()> {
     let route = context.argument("ref")?;
     let outcome = context.client.call(TestRoute { reference: route.to_owned() }).await?;
     if let Some(reason) = &outcome.error {
-        return Err(Error::failed(format!("The test message wasn't delivered. {reason}")));
+        return Err(Error::failed(format!("The test failed. {reason}")));
     }
     let data = context.style.format.data(&serde_json::json!(outcome));
     print_line(&data.unwrap_or_else(|| format!("Delivered a test message through {route}.")));

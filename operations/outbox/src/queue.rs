@@ -182,7 +182,9 @@ impl Outbox {
         if let Some(at) = failure.and_then(|failure| failure.retry_at).filter(|at| attempts.is_inherited && *at > now) {
             return Ok(DeliveryOutcome::Paused(at.saturating_duration_since(now).min(MAX_RETRY_AFTER)));
         }
-        let outcome = match self.sender.send(services, attempt).await? {
+        let is_obsolete = domain::outbox::is_obsolete(services, &attempt.message.doc).await?;
+        let sent = if is_obsolete { SendOutcome::Empty } else { self.sender.send(services, attempt).await? };
+        let outcome = match sent {
             SendOutcome::Accepted => DeliveryOutcome::Accepted,
             SendOutcome::Empty => DeliveryOutcome::Removed,
             SendOutcome::Moved(lane) => return self.move_to(attempt, lane).await,

@@ -35,6 +35,7 @@ async fn mail_outlasts_an_outage_a_killed_node_and_a_wrong_password() -> Result<
     bed.notify("ops.mail", "second", "text").await?;
     assert_eq!(bed.failure("Can't reach the mail server").await["status"], "waiting");
     bed.until_metric("squall_messages_waiting 2").await;
+    assert_eq!(bed.api.get("/v1/outbox").await?[1]["subject"], "second");
 
     bed.kill_and_restart().await?;
     smtp.restart().await?;
@@ -64,6 +65,7 @@ async fn mistakes_are_explained_and_a_wrong_address_blocks_nobody() -> Result<()
         ("ca_file", changed(&smtp, "ca_cert", smtp.ca_file().to_str()), "delivered"),
         ("names", smtp.route("\"Doe, Jo\" <jo@example.test>\nroot, bo@example.test,"), "delivered"),
         ("plain", changed(&smtp, "url", smtp.plain_url()), "doesn't offer STARTTLS"),
+        ("wrong_scheme", changed(&smtp, "url", smtp.url().replace("smtp:", "smtps:")), "Use smtp://"),
         ("untrusted", changed(&smtp, "ca_cert", "{{ '' }}"), "set `ca_cert`"),
         ("other_host", changed(&smtp, "url", smtp.url().replace("localhost", "127.0.0.1")), "not valid for name"),
         ("unknown", smtp.route("unknown@example.test"), "550 5.1.1 No such user"),

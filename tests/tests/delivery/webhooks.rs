@@ -114,3 +114,35 @@ async fn formats_keep_text_literal_and_within_their_limits() -> Result<()> {
     assert_eq!(receiver.next().await?.body, resolve);
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn retry_needs_the_route_and_skips_a_decided_approval() -> Result<()> {
+    let (bed, mut receiver) = (Bed::start(NodeOptions::default()).await?, Receiver::start().await?);
+    let (pack, base) = (bed.node.data_dir.join("packs/ops"), receiver.base.clone());
+    write(&pack, "actions/ask.yaml", "{name: ask, runner_type: orquesta, entry_point: workflows/ask.yaml}")?;
+    write(
+        &pack,
+        "actions/workflows/ask.yaml",
+        "{version: 1.0, tasks: {a: {action: core.approve, input: {title: Go}}}}",
+    )?;
+    let set_route = async |path: &str, enabled: bool| {
+        let webhook = json!({"url": format!("{base}{path}")});
+        let route = json!({"name": "hook", "enabled": enabled, "webhook": webhook, "events": ["approval"]});
+        write(&pack, "routes/hook.yaml", &route.to_string())?;
+        bed.register().await
+    };
+    set_route("/wrong", true).await?;
+    let workflow = bed.api.run("ops.ask", json!({})).await?;
+    bed.failure("404").await;
+    set_route("/ok", false).await?;
+    bed.failure("removed or disabled").await;
+    assert!(bed.st2("outbox retry ops.hook").unwrap_err().to_string().contains("Restore it first"));
+
+    bed.st2(&format!("inquiry reject {}", bed.api.get("/v1/inquiries").await?[0]["id"].as_str().context("an id")?))?;
+    bed.api.finished(&workflow, TIMEOUT).await;
+    set_route("/ok", true).await?;
+    bed.st2("outbox retry ops.hook")?;
+    bed.notify("ops.hook", "Later", "text").await?;
+    assert_eq!(receiver.next().await?.body["subject"], "Later");
+    Ok(())
+}

@@ -41,11 +41,11 @@ function Message({ message }: { message: UnsentMessage }): ReactNode {
     <li className="unsent">
       <b>{message.subject ?? "Message"}</b>
       <span className="state" data-group={isWaiting ? "waiting" : "failed"}>
-        {isWaiting ? "Retrying" : "Undelivered"}
+        {isWaiting ? "Waiting" : "Undelivered"}
       </span>
       <p>
         To {message.receiver}, <Time at={Date.parse(message.created_at)} />.{" "}
-        {message.error ?? "Waiting for its first attempt."}
+        {message.error ?? "Not tried yet."}
       </p>
       {canManage && !isWaiting && (
         <>

@@ -1,11 +1,12 @@
 //! Adds messages to the outbox, and reports on those that haven't arrived. The crate `outbox` sends them.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use api::outbox::DeliveryStatus;
 use model::outbox::{Lane, Notification, NotificationKind};
-use model::{FileRef, Id, OutboxMessage, Timestamp, Versioned};
-use store::{Batch, Condition, Order, Query, StoreExt};
+use model::{Execution, FileRef, Id, OutboxMessage, Route, Timestamp, Versioned};
+use store::{Batch, Condition, Order, Query, StoreError, StoreExt};
 use tokio::time::{Instant, sleep};
 
 use crate::{DomainError, Result, Services};
@@ -92,7 +93,7 @@ pub async fn status(services: &Services, route: &str) -> Result<DeliveryStatus> 
     Ok(status)
 }
 
-/// Returns the messages in `scope` that have failed or are overdue, oldest first.
+/// Returns the messages in `scope` that have failed, wait behind one that has, or are overdue, oldest first.
 pub async fn unsent(services: &Services, scope: Option<Condition>) -> Result<Vec<OutboxMessage>> {
     let (mut messages, overdue) = (Vec::new(), services.now().saturating_sub(LISTING_DELAY));
     for mut query in [waiting(Lane::Direct), waiting(Lane::Chat), undelivered()] {
@@ -100,16 +101,36 @@ pub async fn unsent(services: &Services, scope: Option<Condition>) -> Result<Vec
         let found = services.store.find_all::<OutboxMessage>(&query.limit(MAX_LISTED)).await?;
         messages.extend(found.into_iter().map(|message| message.doc));
     }
-    messages.retain(|message| !message.is_sample() && (message.failure.is_some() || message.created_at < overdue));
+    messages.retain(|message| !message.is_sample());
+    let failing = messages.iter().filter(|message| !message.is_done && message.failure.is_some());
+    let blocked: HashSet<String> = failing.map(|message| message.channel.clone()).collect();
+    messages.retain(|message| message.is_done || blocked.contains(&message.channel) || message.created_at < overdue);
     messages.sort_by_key(|message| (message.created_at, message.id));
     messages.dedup_by_key(|message| message.id);
     Ok(messages)
+}
+
+/// Returns `true` if a message asks for a response to an inquiry that has ended. Its incident is the inquiry's id.
+pub async fn is_obsolete(services: &Services, message: &OutboxMessage) -> Result<bool, StoreError> {
+    let request = message.route.as_ref().filter(|route| route.notification.kind == NotificationKind::Approval);
+    let Some(id) = request.and_then(|route| route.notification.incident.as_ref()?.parse::<Id>().ok()) else {
+        return Ok(false);
+    };
+    Ok(services.store.read::<Execution>(id).await?.is_none_or(|inquiry| inquiry.status.is_completed()))
 }
 
 /// Queues an undelivered message again. Does nothing to one that is still waiting.
 pub async fn retry(services: &Services, mut message: Versioned<OutboxMessage>) -> Result<()> {
     if !message.is_done {
         return Ok(());
+    }
+    if let Some(reference) = message.route.as_ref().map(|route| route.reference.as_str()) {
+        let route = services.store.find_first::<Route>(&Query::eq("ref", reference)).await?;
+        if route.is_none_or(|route| !route.enabled) {
+            return Err(DomainError::Invalid(format!(
+                "The route \"{reference}\" has been removed or disabled. Restore it first, or dismiss the message."
+            )));
+        }
     }
     let Some(failure) = &mut message.doc.failure else {
         return Err(DomainError::Invalid("The message has already been delivered or dismissed.".to_owned()));

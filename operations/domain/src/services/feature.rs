@@ -53,6 +53,7 @@ impl Feature {
         Self { name: "Several windows for an action, and windows for a pattern", since: 9 };
     pub const ROUTES: Self = Self { name: "Routes and core.notify", since: 9 };
     pub const PLAYBOOKS: Self = Self { name: "core.playbook", since: 9 };
+    pub const SENDMAIL_FILES: Self = Self { name: "The parameter files of core.sendmail", since: 9 };
     pub const HOST_FORMAT: Self = Self { name: "format: host", since: 9 };
     pub const REMOTE_FILES: Self = Self { name: "File parameters of remote actions", since: 9 };
     pub const REMOTE_STOPS: Self = Self { name: "Stopping the remote commands of a lost node", since: 9 };

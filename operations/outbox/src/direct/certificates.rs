@@ -36,6 +36,8 @@ pub fn advice(error: &str) -> &'static str {
         "If a private authority issued the server's certificate, set `ca_cert`."
     } else if error.contains("CaUsedAsEndEntity") {
         "The server needs a certificate without CA:TRUE."
+    } else if error.contains("InvalidContentType") {
+        "This port doesn't begin with TLS. Use smtp:// for STARTTLS or http:// for plain HTTP, or another port."
     } else if error.contains("certificate") {
         "Check the server's certificate, and the host in `url`."
     } else {

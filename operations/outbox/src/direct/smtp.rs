@@ -42,7 +42,7 @@ impl Session {
             if let Some(login) = &login {
                 connection.auth(DEFAULT_MECHANISMS, login).await.map_err(|error| {
                     SendError::Unavailable(format!(
-                        "The login failed: {}. Check `username` and `password`.",
+                        "The login failed: {}. Check `username` and `password`; an encrypted key needs `decrypt_kv`.",
                         describe(&error)
                     ))
                 })?;

@@ -87,6 +87,9 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     if request.action == NOTIFY_ACTION {
         services.require(Feature::ROUTES)?;
     }
+    if request.action == "core.sendmail" && request.parameters.get("files").is_some() {
+        services.require(Feature::SENDMAIL_FILES)?;
+    }
     if request.action == PLAYBOOK_ACTION {
         services.require(Feature::PLAYBOOKS)?;
     }
