@@ -65,6 +65,10 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
             json!({"url": fields["name"], "sender": "github", "secret_keys": [fields["key"]]})
         }
         name if name == model::route::incident::Incident::COLLECTION.name => json!({"counted_since": time}),
+        name if name == model::OutboxMessage::COLLECTION.name => {
+            let notification = json!({"kind": "failed", "subject": fields["name"], "text": fields["data"]});
+            json!({"route": {"reference": "a.b", "lane": "chat", "notification": notification}})
+        }
         name if name == model::WebhookRejections::COLLECTION.name => json!({"latest": []}),
         name if name == model::execution::wait::KeptSignal::COLLECTION.name => {
             json!({"address": id(1), "senders": [], "signal": {"data": value, "sent_at": time}})
