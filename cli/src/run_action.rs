@@ -192,7 +192,6 @@ async fn re_run(context: &Context) -> Result<()> {
         options.tasks = Some(tasks.to_vec());
         options.reset = Some(tasks.iter().filter(|name| !keep.contains(name)).cloned().collect());
     }
-    crate::schedules::warn_of_rerun(&old);
     match context.client.document(RerunExecution { id: id.to_owned() }.body(&options)).await {
         Ok(started) => follow(context, started, true).await,
         Err(error @ Error::Http { status: 400, .. }) => Err(explain_refusal(context, &old["action"], error).await),

@@ -78,6 +78,6 @@ async fn show(ctx: &RequestContext, mut route: model::Route) -> Result<Route> {
         }
         destination = format!("{}: {}", webhook.format.as_str(), webhook.url);
     }
-    let delivery = domain::outbox::status(ctx.services(), &route.reference).await?;
+    let delivery = domain::outbox::status(ctx.services(), route.id).await?;
     Ok(Route { definition: route, destination, delivery })
 }

@@ -227,7 +227,7 @@ impl Outbox {
         };
         let (message, reason) = (&mut attempt.message.doc, one_line(&reason, MAX_REASON_BYTES));
         if message.failure.as_ref().is_none_or(|known| known.reason != reason || known.retry_at != retry_at) {
-            tracing::warn!(id = %message.id, channel = %message.channel, reason, "can't send a message yet");
+            tracing::warn!(id = %message.id, channel = %message.receiver(), reason, "can't send a message yet");
             message.failure = Some(DeliveryFailure { reason, at, retry_at });
             attempt.save(&self.services).await?;
         }
@@ -239,7 +239,7 @@ impl Outbox {
         if !message.is_sample() {
             let execution = message.execution.map(|id| id.to_string());
             let kind = if message.route.is_some() { "notification" } else { "chat message" };
-            tracing::error!(id = %message.id, channel = %message.channel, execution, reason, "dropping a {kind}");
+            tracing::error!(id = %message.id, channel = %message.receiver(), execution, reason, "dropping a {kind}");
         }
         message.is_done = true;
         message.failure = Some(DeliveryFailure { reason, at: self.services.now(), retry_at: None });

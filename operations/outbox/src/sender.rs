@@ -6,7 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use domain::Services;
 use domain::routes::ResolvedRoute;
-use model::outbox::Lane;
+use model::outbox::{Lane, RouteMessage};
 use model::{OutboxMessage, Versioned};
 use store::{Batch, Fence, StoreError};
 
@@ -93,8 +93,8 @@ impl SendError {
     }
 }
 
-/// Returns the current settings of a route.
-pub async fn resolve_route(services: &Services, reference: &str) -> Result<ResolvedRoute, SendError> {
-    let route = Box::pin(domain::routes::resolve(services, reference)).await.map_err(SendError::unavailable)?;
+/// Returns the current settings of a message's route.
+pub async fn resolve_route(services: &Services, message: &RouteMessage) -> Result<ResolvedRoute, SendError> {
+    let route = Box::pin(domain::routes::resolve(services, message)).await.map_err(SendError::unavailable)?;
     route.ok_or_else(|| SendError::Permanent("The route has been removed or disabled.".to_owned()))
 }

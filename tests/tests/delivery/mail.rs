@@ -98,6 +98,27 @@ async fn mistakes_are_explained_and_a_wrong_address_blocks_nobody() -> Result<()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn secret_references_are_read_for_each_attempt_within_the_allowed_paths() -> Result<()> {
+    let (Some(smtp), dir) = (SmtpServer::start().await?, tempfile::tempdir()?) else { return Ok(()) };
+    let folder = dir.path().display().to_string();
+    let env = [("CACHE_TTL", "0s"), ("FILES__DIRECTORY", folder.as_str()), ("ALLOW__OPS", r#"["file:own"]"#)];
+    let env = env.map(|(key, value)| (format!("SQUALL_SECRETS__{key}"), value.to_owned())).into();
+    let bed = Bed::start(NodeOptions { env }).await?;
+    for (name, password) in [("own", "outdated"), ("foreign", e2e::smtp::PASSWORD)] {
+        std::fs::write(dir.path().join(name), password)?;
+        bed.set_routes("mail", json!({name: changed(&smtp, "password", format!("${{secret:file:{name}}}"))})).await?;
+    }
+    let refusal = bed.test("ops.foreign").await?;
+    assert!(refusal.contains("[secrets.allow]"), "{refusal}");
+    bed.notify("ops.own", "Rotated", "text").await?;
+    bed.failure("The login failed").await;
+    std::fs::write(dir.path().join("own"), e2e::smtp::PASSWORD)?;
+    smtp.wait_for("Rotated").await;
+    assert!(!(bed.api.text("/v1/routes").await? + &bed.node.log()).contains(e2e::smtp::PASSWORD));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn sendmail_takes_lists_and_files() -> Result<()> {
     let (bed, dir) = (Bed::start(NodeOptions::default()).await?, tempfile::tempdir()?);
     std::fs::set_permissions(dir.path(), PermissionsExt::from_mode(0o755))?;

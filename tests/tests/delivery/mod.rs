@@ -1,6 +1,7 @@
 //! The messages of routes on their way to real receivers.
 
 mod chat;
+mod incidents;
 mod mail;
 mod webhooks;
 

@@ -7,6 +7,9 @@ use serde_json::{Value, json};
 
 use super::{DEADLINE, Teams, expect, pack_manifest, st2};
 
+/// The events that the first test causes, each with the team that it belongs to.
+const REPORTS: [(&str, &str); 3] = [("rule.failed", "db"), ("rule.late", "db"), ("approval.reminder", "zebra")];
+
 fn pack(name: &str, smtp: &SmtpServer) -> Value {
     let mut manifest = pack_manifest(name, "1.0.0");
     manifest["edition"] = 2.into();
@@ -33,7 +36,7 @@ fn pack(name: &str, smtp: &SmtpServer) -> Value {
         "actions/workflows/report.yaml": {"version": 1.0, "input": ["token"], "tasks": {
             "make": {"action": job, "next": [{"do": "send"}]},
             "send": {"action": "core.notify", "input": send, "next": [{"do": "ask"}]},
-            "ask": {"action": "core.approve", "input": {"title": "Publish", "users": ["zoe"], "remind": ["1s"]}},
+            "ask": {"action": "core.approve", "input": {"title": "Publish", "details": "Uses <% ctx(token) %>", "users": ["zoe"], "remind": ["1s"]}},
         }},
         "rules/broken.yaml": {
             "name": "broken", "enabled": true, "action": {"ref": format!("{name}.off")},
@@ -75,6 +78,15 @@ async fn routes_report_each_change_once_and_only_to_its_team() -> Result<()> {
     for (api, name) in [(ana, "db"), (zoe, "zebra"), (admin, "ops")] {
         install(api, name, &smtp).await?;
     }
+    for (api, pack) in [(ana, "db"), (zoe, "zebra")] {
+        for (event, _) in REPORTS {
+            let rule = json!({
+                "pack": pack, "name": event.replace('.', "_"), "enabled": true,
+                "trigger": {"type": format!("core.st2.{event}")}, "action": {"ref": "core.noop"},
+            });
+            api.post("/v1/rules", &rule).await?;
+        }
+    }
     // A fault in a setting that the route doesn't read must not silence it.
     expect(admin, 200, "PUT /configs/ops", json!({"password": PASSWORD, "other": "{{ st2kv.system.missing }}"}))
         .await?;
@@ -96,7 +108,10 @@ async fn routes_report_each_change_once_and_only_to_its_team() -> Result<()> {
     assert!(report.text.contains("Made with ********"), "{report:?}");
     assert_eq!(report.attachments["r.csv"], b"a,b\n");
     let text = received(&smtp, "zebra", "Reminder: Publish").await.text;
-    assert!(["Approvers", "Expires", "st2 inquiry approve"].iter().all(|part| text.contains(part)), "{text}");
+    assert!(
+        ["Uses ********", "Approvers", "Expires", "st2 inquiry approve"].iter().all(|part| text.contains(part)),
+        "{text}"
+    );
     received(&smtp, "ops", "Reminder: Publish").await;
 
     for route in ["zebra.mail", "ops.mail"] {
@@ -134,11 +149,32 @@ async fn routes_report_each_change_once_and_only_to_its_team() -> Result<()> {
     received(&smtp, "db", "Still failing: db.broken").await;
     received(&smtp, "db", "Late: db.slow").await;
     assert_eq!(inbox(&smtp, "db").filter(|mail| mail.subject == "Failed: db.job").count(), 1);
+    check_reports(admin, [(ana, "db"), (zoe, "zebra")]).await?;
+    run(zoe, "core.notify", json!({"route": "zebra.mail", "subject": "Last"})).await?;
+    received(&smtp, "zebra", "Last").await;
+    assert!(inbox(&smtp, "zebra").all(|mail| !mail.subject.contains("db.")));
 
     for list in ["routes", "executions", "triggerinstances", "outbox"] {
         assert!(!admin.text(&format!("/v1/{list}")).await?.contains(PASSWORD), "{list}");
     }
     assert!(!node.log().contains(PASSWORD));
+    Ok(())
+}
+
+/// Checks that only the team of each of the [`REPORTS`] sees it, and that only that team's rule fires.
+async fn check_reports(admin: &Api, members: [(&Api, &str); 2]) -> Result<()> {
+    for (event, owner) in REPORTS {
+        let firings = |team: &str| format!("/v1/ruleenforcements?rule_ref={team}.{}", event.replace('.', "_"));
+        let fired =
+            eventually(event, DEADLINE, || async { admin.get(&firings(owner)).await.ok()?.get(0).cloned() }).await;
+        let instance = format!("/v1/triggerinstances/{}", fired["trigger_instance_id"].as_str().context("an id")?);
+        for (api, team) in members {
+            let listed = api.get(&format!("/v1/triggerinstances?trigger=core.st2.{event}")).await?;
+            let has_fired = admin.get(&firings(team)).await? != json!([]);
+            let seen = [listed != json!([]), api.get(&instance).await.is_ok(), has_fired];
+            assert_eq!(seen, [team == owner; 3], "{event} for {team}");
+        }
+    }
     Ok(())
 }
 
@@ -174,7 +210,7 @@ async fn route_files_are_checked_tested_and_removed() -> Result<()> {
         assert!(error.contains(reason), "{error}");
     }
     let output = install(ana, "db", &smtp).await?;
-    assert!(output.contains("renaming the route db.extra"), "{output}");
+    assert!(output.contains("Removing the route db.extra"), "{output}");
     let error = refusal(zoe, "route test db.mail", none).await?;
     assert!(error.contains("Testing this route requires"), "{error}");
     assert!(st2(ana, "route test db.mail", none).await?.contains("Delivered"));

@@ -1,7 +1,6 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useRef, useState } from "react";
-import { TIMERS } from "../api/events.ts";
 import { cancelExecution, changeStatus, type Row } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { findWait } from "../executions/waits.ts";
@@ -215,15 +214,6 @@ function Actions({ raw, row, awaitsResponse }: Props): ReactNode {
         >
           This starts a new execution with the same parameters.
           {row.isWorkflow && " The workflow runs from the beginning."}
-          {raw.rule && row.status !== "succeeded" && TIMERS.has(raw.trigger?.type ?? "") && (
-            <>
-              {" It doesn't clear the job's failure. For that, "}
-              <Link to="/schedules" search={{ q: raw.rule.ref }}>
-                run its schedule now
-              </Link>
-              .
-            </>
-          )}
         </RerunDialog>
       )}
     </div>

@@ -91,4 +91,6 @@ pub struct ContextRerun {
     pub reference: Option<String>,
     pub tasks: Option<Vec<String>>,
     pub reset: Option<Vec<String>>,
+    /// Ref of the rule whose unsuccessful run this repeats without changes.
+    pub rule: Option<String>,
 }

@@ -16,6 +16,7 @@ use crate::execution::Execution;
 use crate::resource::id::Id;
 use crate::resource::names::named_enum;
 use crate::resource::{Object, index, resource};
+use crate::route::Route;
 use crate::time::Timestamp;
 
 named_enum! {
@@ -74,6 +75,8 @@ pub struct OutboxMessage {
 /// A notification with its route. The destination isn't stored, so each attempt uses the route's current settings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RouteMessage {
+    /// Id of the route, which outlasts a change of its name.
+    pub id: Id,
     pub reference: String,
     pub lane: Lane,
     pub notification: Notification,
@@ -102,17 +105,17 @@ impl OutboxMessage {
         Self { payload, ..reply }
     }
 
-    pub fn for_route(id: Id, route: &str, notification: Notification, now: Timestamp) -> Self {
+    pub fn for_route(id: Id, route: &Route, notification: Notification, now: Timestamp) -> Self {
         let channel = match notification.kind {
             // A sample doesn't wait behind the route's other messages.
-            NotificationKind::Test => format!("sample for {route} {id}"),
-            _ => Self::channel_of_route(route),
+            NotificationKind::Test => format!("sample {id}"),
+            _ => Self::channel_of_route(route.id),
         };
-        let route = RouteMessage { reference: route.to_owned(), lane: Lane::Direct, notification };
+        let route = RouteMessage { id: route.id, reference: route.reference.clone(), lane: Lane::Direct, notification };
         Self { route: Some(route), ..Self::new(id, channel, now) }
     }
 
-    pub fn channel_of_route(route: &str) -> String {
+    pub fn channel_of_route(route: Id) -> String {
         format!("route {route}")
     }
 
@@ -129,6 +132,11 @@ impl OutboxMessage {
     /// Returns the time at which the current series of attempts began.
     pub fn queued_at(&self) -> Timestamp {
         self.retried_at.unwrap_or(self.created_at)
+    }
+
+    /// Returns the ref of the route, or else the channel in the chat.
+    pub fn receiver(&self) -> &str {
+        self.route.as_ref().map_or(&self.channel, |route| &route.reference)
     }
 
     /// Returns the pack of the message's route.

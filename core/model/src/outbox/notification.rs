@@ -11,6 +11,8 @@ named_enum! {
         Recovered = "recovered",
         Late = "late",
         Approval = "approval",
+        /// A run has ended because a person rejected its approval.
+        Rejected = "rejected",
         /// A message of `core.notify`.
         Message = "message",
         Test = "test",

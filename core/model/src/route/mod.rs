@@ -41,6 +41,9 @@ pub struct Route {
     /// The only actions whose events the route reports; empty for all.
     #[serde(default)]
     pub actions: Vec<NamePattern>,
+    /// Actions whose events the route never reports.
+    #[serde(default)]
+    pub exclude_actions: Vec<NamePattern>,
     /// Minimum time between messages about a job that keeps failing.
     #[serde(default = "default_reminder_interval")]
     pub remind_every: ConfigDuration,
@@ -71,8 +74,11 @@ impl Route {
         pack == self.pack || self.packs.iter().any(|pattern| pattern.matches(pack))
     }
 
-    pub fn selects_action(&self, action: &str) -> bool {
-        self.actions.is_empty() || self.actions.iter().any(|pattern| pattern.matches(action))
+    /// Returns `true` if the route reports on an action, which may run inside a workflow.
+    pub fn selects(&self, action: &str, workflow: Option<&str>) -> bool {
+        let matches =
+            |pattern: &NamePattern| pattern.matches(action) || workflow.is_some_and(|one| pattern.matches(one));
+        (self.actions.is_empty() || self.actions.iter().any(matches)) && !self.exclude_actions.iter().any(matches)
     }
 
     /// Returns the unrendered settings of the destination.

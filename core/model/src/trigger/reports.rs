@@ -45,6 +45,8 @@ pub struct ApprovalRequest {
     pub web_url: String,
     // Nodes of 0.3.0 send none of the following.
     #[serde(default)]
+    pub details: String,
+    #[serde(default)]
     pub users: Vec<String>,
     #[serde(default)]
     pub roles: Vec<String>,

@@ -81,7 +81,7 @@ impl ChatSender {
         attempt: &Attempt,
         routed: &RouteMessage,
     ) -> Result<SendOutcome, SendError> {
-        let route = resolve_route(services, &routed.reference).await?;
+        let route = resolve_route(services, routed).await?;
         let Destination::Chat { channel } = &route.destination else { return Ok(SendOutcome::Moved(Lane::Direct)) };
         let (text, extra) = self.0.format_notification(&routed.notification);
         let part = OutgoingMessage {

@@ -93,11 +93,13 @@ fn check_selection(route: &Route) -> Result<()> {
         return Err(invalid("events", "can have recovered only together with failed or late"));
     }
     let lacks_pack = |action: &str| !action.contains('.') && !action.ends_with('*');
-    if let Some(action) = route.actions.iter().find(|action| lacks_pack(action.as_str())) {
-        return Err(invalid(
-            "actions",
-            &format!("must name actions with their packs, such as {}.{action}", route.pack),
-        ));
+    for (field, actions) in [("actions", &route.actions), ("exclude_actions", &route.exclude_actions)] {
+        if let Some(action) = actions.iter().find(|action| lacks_pack(action.as_str())) {
+            return Err(invalid(
+                field,
+                &format!("must name actions with their packs, such as {}.{action}", route.pack),
+            ));
+        }
     }
     check_window(route.remind_every).map_err(|error| invalid("remind_every", &format!("is invalid: {error}")))
 }

@@ -20,6 +20,9 @@ action:
   parameters.NAME.secret: Mask the value in the API and in logs.
   parameters.NAME.immutable: Always use the default, and reject other values.
   parameters.NAME.position: Pass the value to a script as the argument at this position.
+  parameters.NAME.env: Pass the value to a script in this environment variable instead of as an argument.
+  parameters.NAME.option: Pass the value to a script with this option, such as --dry-run or -n.
+  parameters.NAME.verbatim: Don't evaluate templates in the values that people enter.
   output_schema: JSON Schema of the action's output.
 workflow:
   input: Parameters of the action that become variables, each optionally with a default.
@@ -83,6 +86,7 @@ route:
   events: Events that the route reports. Without any, it only serves core.notify.
   packs: Packs to report on besides this one. A name may end in *.
   actions: Refs of the only actions to report on. A ref may end in *.
+  exclude_actions: Refs of actions not to report on. A ref may end in *.
   remind_every: Minimum time between messages about a job that keeps failing. 4h by default.
 webhook:
   url: Path after /webhooks/, as in the rules that listen to it.

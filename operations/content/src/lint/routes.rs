@@ -28,7 +28,7 @@ pub fn check(route: &Metadata, source: &PackSource, known: &Known, findings: &mu
     }
 }
 
-/// Returns the entries of `packs` or `actions` that aren't patterns.
+/// Returns the entries of a list of packs or actions that aren't patterns.
 pub fn names<'a>(route: &'a Metadata, field: &str) -> Vec<&'a str> {
     let entries = route.content[field].as_array().into_iter().flatten();
     entries.filter_map(Value::as_str).filter(|name| !name.ends_with('*')).collect()
@@ -43,9 +43,10 @@ fn check_selection(route: &Metadata, source: &PackSource, known: &Known, finding
         }
     }
     let packs = model::texts(route.content.get("packs"));
-    for action in names(route, "actions") {
+    let listed = |field: &'static str| names(route, field).into_iter().map(move |action| (field, action));
+    for (field, action) in listed("actions").chain(listed("exclude_actions")) {
         let Some((pack, name)) = action.split_once('.') else { continue };
-        let place = route.place.at("actions").word(action);
+        let place = route.place.at(field).word(action);
         let is_covered = pack == route.text("/pack")
             || packs.iter().any(|pattern| NamePattern::from(pattern.as_str()).matches(pack))
             || source.of_kind(FileKind::Rule).any(|rule| rule.text("/action/ref") == action);
@@ -53,7 +54,7 @@ fn check_selection(route: &Metadata, source: &PackSource, known: &Known, finding
             let message =
                 format!("The action \"{action}\" doesn't exist.{}", suggest::hint(name, found.actions.keys()));
             findings.warning(Code::UnknownAction, place, message);
-        } else if !is_covered {
+        } else if !is_covered && field == "actions" {
             let message = format!("No rule of this pack runs \"{action}\". To report on it, add \"{pack}\" to packs.");
             findings.warning(Code::IgnoredValue, place, message);
         }

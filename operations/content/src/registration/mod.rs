@@ -9,6 +9,7 @@ pub(crate) mod pack_resource;
 pub mod register;
 pub(crate) mod registration_plan;
 pub(crate) mod removal;
+mod renamed_routes;
 mod request;
 pub mod resource_origins;
 mod route_files;

@@ -14,7 +14,7 @@ use super::pack_registration::{PackRegistration, resource_name};
 use super::pack_resource::{PackResource, ResourceKey};
 use super::request::RegisterOptions;
 use super::switches;
-use super::{former_actions, resource_origins};
+use super::{former_actions, renamed_routes, resource_origins};
 use crate::kind::Kind;
 use crate::pack_dir::SYSTEM_PACKS;
 
@@ -31,6 +31,8 @@ pub struct RegistrationPlan {
     added: Vec<PackResource>,
     /// Stored resources to remove.
     pub dropped: Vec<PackResource>,
+    /// The new refs of the dropped routes that are only renamed.
+    pub renamed_routes: HashMap<Id, String>,
     /// All policies before the registration, if it removes anything.
     pub former_policies: Vec<Policy>,
     pub dropped_schema: Option<Id>,
@@ -60,6 +62,7 @@ pub async fn plan_all(runs: &[PackRegistration<'_>], options: &RegisterOptions) 
     for (plan, run) in plans.iter_mut().zip(runs) {
         plan.compare(run, options, &triggers).await?;
         plan.find_dropped(run, options).await?;
+        plan.renamed_routes = renamed_routes::find(&plan.dropped, &plan.added);
         plan.warn_of_lost_state(run).await?;
     }
     Ok(plans)
@@ -210,19 +213,9 @@ impl RegistrationPlan {
         ))
     }
 
-    /// Warns of what removed, disabled and changed rules lose of their flow control.
+    /// Warns of what removed routes lose, and what removed, disabled and changed rules lose of their flow control.
     async fn warn_of_lost_state(&mut self, run: &PackRegistration<'_>) -> Result<()> {
-        for resource in &self.dropped {
-            let PackResource::Route(route) = resource else { continue };
-            let waiting = domain::outbox::status(run.services, &route.reference).await?.waiting;
-            if waiting > 0 || route.reports(model::route::RouteEvent::Recovered) {
-                self.warnings.push(format!(
-                    "Removing or renaming the route {} gives up its waiting messages ({waiting} now), and it won't \
-                     report the recovery of jobs that are failing.",
-                    route.reference
-                ));
-            }
-        }
+        self.warnings.extend(renamed_routes::warnings(run.services, &self.dropped, &self.renamed_routes).await?);
         let dropped: HashSet<Id> = self.dropped.iter().map(PackResource::id).collect();
         for (key, stored) in &self.stored {
             let PackResource::Rule(old) = stored else { continue };

@@ -5,15 +5,15 @@
 use domain::executions::wait::affected::Removal;
 use domain::{Result, Services};
 use model::{
-    Action, ActionAlias, ConfigSchema, Id, PackRemoval, Policy, Route, SensorOutput, SensorType, Trigger, TriggerType,
+    Action, ActionAlias, ConfigSchema, Id, PackRemoval, Policy, SensorOutput, SensorType, Trigger, TriggerType,
     WebhookSettings,
 };
 use store::Query;
 
-use super::former_actions;
 use super::pack_resource::PackResource;
 use super::registration_plan::RegistrationPlan;
 use super::unregister::{delete_all, remove, remove_rule};
+use super::{former_actions, renamed_routes};
 
 /// Removes the dropped resources whose unique keys, such as the URL of a webhook, their successors may need. Revokes an
 /// unfinished removal of the pack.
@@ -24,9 +24,8 @@ pub async fn before(services: &Services, plan: &RegistrationPlan) -> Result<()> 
             PackResource::Alias(alias) => remove::<ActionAlias>(services, alias.id).await?,
             PackResource::Policy(policy) => remove::<Policy>(services, policy.id).await?,
             PackResource::Webhook(settings) => remove::<WebhookSettings>(services, settings.id).await?,
-            PackResource::Route(route) => remove::<Route>(services, route.id).await?,
             PackResource::Sensor(sensor) => remove::<SensorType>(services, sensor.id).await?,
-            PackResource::Action(_) | PackResource::Rule(_) | PackResource::Trigger(_) => {}
+            PackResource::Action(_) | PackResource::Route(_) | PackResource::Rule(_) | PackResource::Trigger(_) => {}
         }
     }
     Ok(())
@@ -47,6 +46,10 @@ pub async fn after(services: &Services, plan: &RegistrationPlan, revision: Optio
                 remove::<TriggerType>(services, trigger_type.id).await?;
             }
             PackResource::Rule(input) => remove_rule(services, input.rule.id).await?,
+            PackResource::Route(route) => {
+                renamed_routes::replace(services, route, plan.renamed_routes.get(&route.id).map(String::as_str))
+                    .await?;
+            }
             _ => {}
         }
     }

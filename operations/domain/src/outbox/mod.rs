@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use api::outbox::DeliveryStatus;
-use model::outbox::{Lane, Notification, NotificationKind};
+use model::outbox::{Lane, Notification, NotificationKind, RouteMessage};
 use model::{Execution, FileRef, Id, OutboxMessage, Route, Timestamp, Versioned};
 use store::{Batch, Condition, Order, Query, StoreError, StoreExt};
 use tokio::time::{Instant, sleep};
@@ -27,6 +27,16 @@ pub async fn add(services: &Services, message: &OutboxMessage) -> Result<()> {
     Ok(())
 }
 
+/// Returns the route of a message, or else the one that has its name now; `None` if that is disabled. It bypasses the
+/// cache, which may lack a route that another node has already used.
+pub(crate) async fn route_of(services: &Services, message: &RouteMessage) -> Result<Option<Route>> {
+    let route = match services.store.read::<Route>(message.id).await? {
+        Some(route) => Some(route),
+        None => services.store.find_first::<Route>(&Query::eq("ref", message.reference.as_str())).await?,
+    };
+    Ok(route.map(|route| route.doc).filter(|route| route.enabled))
+}
+
 /// Fails if the files are too large for a mail.
 pub fn check_files(files: &[FileRef]) -> Result<()> {
     let size = files.iter().map(|file| file.size).fold(0, u64::saturating_add);
@@ -40,7 +50,7 @@ pub fn check_files(files: &[FileRef]) -> Result<()> {
 }
 
 /// Has the node that sends a route's messages make one attempt. The inner error explains why it failed.
-pub async fn send_sample(services: &Services, route: &str, notification: Notification) -> Result<Result<(), String>> {
+pub async fn send_sample(services: &Services, route: &Route, notification: Notification) -> Result<Result<(), String>> {
     let (id, deadline) = (Id::fresh(services.now()), Instant::now() + SAMPLE_TIMEOUT);
     let notification = Notification { kind: NotificationKind::Test, ..notification };
     add(services, &OutboxMessage::for_route(id, route, notification, services.now())).await?;
@@ -80,7 +90,7 @@ fn failed() -> Query {
     Query::filter(Condition::Ge("failed_at", Timestamp::default().into())).order(Order::Desc("failed_at"))
 }
 
-pub async fn status(services: &Services, route: &str) -> Result<DeliveryStatus> {
+pub async fn status(services: &Services, route: Id) -> Result<DeliveryStatus> {
     let own = |query: Query| query.and(Condition::Eq("route_channel", OutboxMessage::channel_of_route(route).into()));
     let (store, mut status) = (&services.store, DeliveryStatus::default());
     for lane in Lane::ALL {
@@ -93,7 +103,8 @@ pub async fn status(services: &Services, route: &str) -> Result<DeliveryStatus> 
     Ok(status)
 }
 
-/// Returns the messages in `scope` that have failed, wait behind one that has, or are overdue, oldest first.
+/// Returns the messages in `scope` that have failed, wait behind one that has, or are overdue, oldest first. They have
+/// the current refs of their routes.
 pub async fn unsent(services: &Services, scope: Option<Condition>) -> Result<Vec<OutboxMessage>> {
     let (mut messages, overdue) = (Vec::new(), services.now().saturating_sub(LISTING_DELAY));
     for mut query in [waiting(Lane::Direct), waiting(Lane::Chat), undelivered()] {
@@ -107,6 +118,12 @@ pub async fn unsent(services: &Services, scope: Option<Condition>) -> Result<Vec
     messages.retain(|message| message.is_done || blocked.contains(&message.channel) || message.created_at < overdue);
     messages.sort_by_key(|message| (message.created_at, message.id));
     messages.dedup_by_key(|message| message.id);
+    let routes = services.catalog.routes().await?;
+    for routed in messages.iter_mut().filter_map(|message| message.route.as_mut()) {
+        if let Some(route) = routes.iter().find(|route| route.id == routed.id) {
+            routed.reference.clone_from(&route.reference);
+        }
+    }
     Ok(messages)
 }
 
@@ -124,13 +141,15 @@ pub async fn retry(services: &Services, mut message: Versioned<OutboxMessage>) -
     if !message.is_done {
         return Ok(());
     }
-    if let Some(reference) = message.route.as_ref().map(|route| route.reference.as_str()) {
-        let route = services.store.find_first::<Route>(&Query::eq("ref", reference)).await?;
-        if route.is_none_or(|route| !route.enabled) {
+    if let Some(routed) = &mut message.doc.route {
+        let Some(route) = route_of(services, routed).await? else {
             return Err(DomainError::Invalid(format!(
-                "The route \"{reference}\" has been removed or disabled. Restore it first, or dismiss the message."
+                "The route \"{}\" has been removed or disabled. Restore it first, or dismiss the message.",
+                routed.reference
             )));
-        }
+        };
+        // A route that was removed and restored has a new id.
+        (routed.id, message.doc.channel) = (route.id, OutboxMessage::channel_of_route(route.id));
     }
     let Some(failure) = &mut message.doc.failure else {
         return Err(DomainError::Invalid("The message has already been delivered or dismissed.".to_owned()));

@@ -1,4 +1,4 @@
-//! Messages about approvals and other inquiries that wait for a person.
+//! Messages about approvals and other inquiries that wait for a person, and about rejections.
 
 use model::outbox::{Notification, NotificationKind};
 use model::route::RouteEvent;
@@ -47,17 +47,43 @@ pub(crate) async fn on_request(services: &Services, instance: &TriggerInstance) 
         };
         message.facts.extend(facts([("Requested by", waiting.user().map(str::to_owned))]));
         message.incident = Some(id.to_string());
-        let route = job.route.reference.as_str();
-        let message_id = Id::derive("route-approval", inquiry.start_timestamp, &[route, round.as_str()]);
-        outbox::add(services, &OutboxMessage::for_route(message_id, route, message, services.now())).await?;
+        let route = job.route.id.to_string();
+        let message_id = Id::derive("route-approval", inquiry.start_timestamp, &[route.as_str(), round.as_str()]);
+        outbox::add(services, &OutboxMessage::for_route(message_id, &job.route, message, services.now())).await?;
+    }
+    Ok(())
+}
+
+/// Reports a run whose approval was rejected. That is a decision and not a fault of the job, so it changes no incident.
+pub(crate) async fn on_rejection(
+    services: &Services,
+    jobs: &[Job],
+    run: &Execution,
+    approval: Id,
+    cause: &str,
+) -> Result<()> {
+    for job in jobs {
+        if !job.route.reports(RouteEvent::Failed) {
+            continue;
+        }
+        let mut message = Notification::new(NotificationKind::Rejected, format!("Rejected: {}", job.name()), cause);
+        message.facts = job_facts(job);
+        message
+            .facts
+            .extend(facts([("Requested by", run.user().map(str::to_owned)), ("Time", run.end_timestamp.map(time))]));
+        (message.link, message.incident) = (Some(services.settings.execution_url(run.id)), Some(approval.to_string()));
+        let id = Id::derive("route-rejection", run.start_timestamp, &[&job.route.id.to_string(), &run.id.to_string()]);
+        outbox::add(services, &OutboxMessage::for_route(id, &job.route, message, services.now())).await?;
     }
     Ok(())
 }
 
 fn approval_message(job: &Job, approval: &ApprovalRequest) -> Notification {
     let headline = if approval.reminder == 0 { "Approval needed" } else { "Reminder" };
-    let text = format!("{} is waiting for someone to approve or reject this request.", job.action);
-    let mut message = Notification::new(NotificationKind::Approval, format!("{headline}: {}", approval.title), text);
+    let text =
+        format!("{} is waiting for someone to approve or reject this request.\n\n{}", job.action, approval.details);
+    let mut message =
+        Notification::new(NotificationKind::Approval, format!("{headline}: {}", approval.title), text.trim_end());
     message.link = Some(approval.web_url.clone());
     message.facts = job_facts(job);
     message.facts.extend(facts([

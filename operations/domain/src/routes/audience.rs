@@ -40,8 +40,14 @@ impl Job {
     }
 }
 
+/// Returns the rule among whose runs an execution counts.
 pub(crate) fn rule_of(execution: &Execution) -> Option<&str> {
-    execution.cause.as_ref().map(|cause| cause.rule_ref.as_str())
+    execution.cause.as_ref().map(|cause| cause.rule_ref.as_str()).or_else(|| rule_of_rerun(execution))
+}
+
+/// Returns the rule whose unsuccessful run an execution repeats without changes.
+pub(crate) fn rule_of_rerun(execution: &Execution) -> Option<&str> {
+    execution.context.server.rerun.get()?.rule.as_deref()
 }
 
 impl<'a> Subject<'a> {
@@ -52,7 +58,11 @@ impl<'a> Subject<'a> {
 
     fn from_run(teams: &'a Teams, run: &'a Execution) -> Self {
         let requester = run.context.requester().filter(|_| run.parent.is_none());
-        let viewers = [team_of_report(teams, FAILURE_TRIGGER, run), requester.and_then(|one| teams.of_principal(one))];
+        let viewers = [
+            team_of_report(teams, FAILURE_TRIGGER, run),
+            requester.and_then(|one| teams.of_principal(one)),
+            rule_of_rerun(run).and_then(|rule| teams.of_ref(rule)),
+        ];
         Self {
             action: &run.action,
             rule: rule_of(run),
@@ -65,9 +75,9 @@ impl<'a> Subject<'a> {
     /// Returns a job for each enabled route that covers the work and may see it.
     pub fn jobs(&self, routes: &[Arc<Route>], teams: &Teams) -> Vec<Job> {
         let job = |route: &Arc<Route>| {
-            let actions = || std::iter::once(self.action).chain(self.workflow);
-            let is_covered = actions().chain(self.rule).any(|reference| route.covers(reference));
-            if !route.enabled || !is_covered || !actions().any(|action| route.selects_action(action)) {
+            let is_covered =
+                [Some(self.action), self.workflow, self.rule].into_iter().flatten().any(|one| route.covers(one));
+            if !route.enabled || !is_covered || !route.selects(self.action, self.workflow) {
                 return None;
             }
             let rule = match teams.of_pack(&route.pack) {

@@ -1,11 +1,10 @@
 //! Renders a route's destination for one attempt. Its credentials exist only in the memory of the sending node.
 
 use futures::future::BoxFuture;
-use model::outbox::{Destination, MailDestination, WebhookDestination};
+use model::outbox::{Destination, MailDestination, RouteMessage, WebhookDestination};
 use model::route::{CHAT_ACTION, MailRoute, WebhookRoute, is_inline_certificate};
 use model::{Object, Principal, Route, Secret, has_text};
 use serde_json::Value;
-use store::{Query, StoreExt};
 
 use crate::access::rights::require_execute;
 use crate::datastore::DatastoreCaller;
@@ -13,7 +12,7 @@ use crate::rendering::pack_config::selected_config;
 use crate::rendering::render_as;
 use crate::secrets::external_secrets::{FetchError, SecretValues, reference, references_in};
 use crate::secrets::masking::{Masker, SecretTexts};
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Result, Services, outbox};
 
 pub struct ResolvedRoute {
     pub destination: Destination,
@@ -31,13 +30,10 @@ impl ResolvedRoute {
 
 /// Renders a route with the current settings, and with the rights of its team. Returns `None` if the route has been
 /// removed or disabled. Errors contain no secrets.
-pub fn resolve<'a>(services: &'a Services, route: &'a str) -> BoxFuture<'a, Result<Option<ResolvedRoute>>> {
+pub fn resolve<'a>(services: &'a Services, message: &'a RouteMessage) -> BoxFuture<'a, Result<Option<ResolvedRoute>>> {
     Box::pin(async move {
-        // This node's cache may not have a route yet that another node has already used.
-        match services.store.find_first::<Route>(&Query::eq("ref", route)).await? {
-            Some(route) if route.enabled => budget::Budget::unit(render(services, &route)).await.map(Some),
-            _ => Ok(None),
-        }
+        let Some(route) = outbox::route_of(services, message).await? else { return Ok(None) };
+        budget::Budget::unit(render(services, &route)).await.map(Some)
     })
 }
 

@@ -4,7 +4,7 @@ use futures::future::BoxFuture;
 use model::outbox::Notification;
 use model::route::RouteEvent;
 use model::route::incident::{Incident, Problem};
-use model::{Execution, Id, OutboxMessage, Status, Timestamp};
+use model::{Execution, Id, OutboxMessage, Rule, Status, Timestamp, TriggerInstance};
 use store::{Batch, Condition, Order, Query, StoreExt};
 
 use super::audience::{Job, jobs_of_run};
@@ -51,11 +51,28 @@ pub(crate) fn on_completed<'a>(services: &'a Services, run: &'a Execution) -> Bo
 
 async fn on_success(services: &Services, job: &Job, run: &Execution) -> Result<()> {
     let Some(at) = run.end_timestamp else { return Ok(()) };
+    let is_open =
+        services.store.read::<Incident>(job.incident_id()).await?.is_some_and(|found| found.problem.is_some());
+    if !is_open || deadline(services, job, run).await?.is_some_and(|deadline| at > deadline) {
+        return Ok(());
+    }
     let decide = |incident: &mut Incident| {
         (incident.on_success(at) && job.route.reports(RouteEvent::Recovered))
             .then(|| messages::recovery(job, incident, at, services.settings.execution_url(run.id)))
     };
     change(services, job, decide).await.map(drop)
+}
+
+/// Returns the time after which the route reports a run as late. A success after it is no recovery.
+async fn deadline(services: &Services, job: &Job, run: &Execution) -> Result<Option<Timestamp>> {
+    let Some(cause) = run.cause.as_ref().filter(|_| job.rule.is_some() && job.route.reports(RouteEvent::Late)) else {
+        return Ok(None);
+    };
+    let rule = services.store.find_first::<Rule>(&Query::eq("ref", cause.rule_ref.as_str())).await?;
+    let Some(expect) = rule.and_then(|rule| rule.doc.expect) else { return Ok(None) };
+    let tick = services.store.read::<TriggerInstance>(cause.trigger_instance_id).await?;
+    // A request to run now has no deadline.
+    Ok(tick.filter(|tick| tick.only_rule.is_none()).map(|tick| expect.deadline(tick.occurrence_time)))
 }
 
 /// Applies a success that found no incident, because the event of the problem was still on its way.
@@ -89,7 +106,7 @@ async fn change(
         let before = stored.as_ref().map_or_else(|| Incident::new(id), |stored| stored.doc.clone());
         let (mut incident, now) = (before.clone(), services.now());
         let message = decide(&mut incident)
-            .map(|notification| OutboxMessage::for_route(Id::fresh(now), &job.route.reference, notification, now));
+            .map(|notification| OutboxMessage::for_route(Id::fresh(now), &job.route, notification, now));
         if incident == before {
             return Ok(false);
         }

@@ -5,7 +5,7 @@ use model::{Execution, Id, OutboxMessage, OwnedPrincipal, ResourceSnapshot, Rout
 use store::{Query, StoreExt};
 
 use super::messages::facts;
-use crate::{DomainError, Rbac, Result, Services, outbox};
+use crate::{DomainError, Result, Services, outbox};
 
 /// Adds an execution's message to the outbox, once, and returns its id.
 pub async fn send(services: &Services, execution: &Execution, route: &str, mut message: Notification) -> Result<Id> {
@@ -20,7 +20,7 @@ pub async fn send(services: &Services, execution: &Execution, route: &str, mut m
     }
     message.link = Some(services.settings.execution_url(execution.parent.unwrap_or(execution.id)));
     let id = Id::derive("route-message", execution.start_timestamp, &[&execution.id.to_string()]);
-    outbox::add(services, &OutboxMessage::for_route(id, route, message, services.now())).await?;
+    outbox::add(services, &OutboxMessage::for_route(id, &found, message, services.now())).await?;
     Ok(id)
 }
 
@@ -33,7 +33,7 @@ pub async fn send_sample(services: &Services, route: &Route, user: &str) -> Resu
     let events = Vec::from_iter(route.events.iter().map(|event| event.as_str())).join(", ");
     message.facts = facts([("Sent by", Some(user.to_owned())), ("Events", Some(events))]);
     message.link = Some(services.settings.webui_base_url.clone());
-    Ok(outbox::send_sample(services, &route.reference, message).await?.err())
+    Ok(outbox::send_sample(services, route, message).await?.err())
 }
 
 fn require_enabled(route: &Route) -> Result<()> {
@@ -46,7 +46,7 @@ fn require_enabled(route: &Route) -> Result<()> {
 
 /// Fails unless everyone who has chosen the route may use it. That takes the right to run an action with the same ref.
 async fn require_senders(services: &Services, execution: &Execution, route: &str) -> Result<()> {
-    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let Some(rights) = services.rbac.rights() else { return Ok(()) };
     let actor = match execution.context.team_principal() {
         Some(team) => Some(team),
         None => rule_owner(services, execution).await?,

@@ -5,17 +5,22 @@ use model::route::RouteEvent;
 use model::route::incident::Problem;
 use model::rule::schedule::TickOutcome;
 use model::trigger::reports::{LateTick, RuleFailure};
-use model::{Execution, Id, TriggerInstance};
+use model::{Execution, Id, Status, TriggerInstance};
 use serde::Deserialize;
-use store::StoreExt;
+use store::{Condition, Order, Query, StoreExt};
 
+use crate::executions::show::failure::Failure;
 use crate::executions::show::output_tail::OutputTail;
+use crate::executions::wait::approval;
 use crate::routes::audience::{Job, Subject, jobs_of_run};
 use crate::routes::messages::{ProblemReport, facts, time};
 use crate::routes::{approvals, incidents};
 use crate::triggers::ownership::INQUIRY_TRIGGER;
 use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER, payload};
 use crate::{Result, Services};
+
+/// Number of a trace's failed approvals that are compared with the cause of a failure.
+const MAX_SEARCHED_APPROVALS: u64 = 20;
 
 /// The fields of the failure trigger's payload that the execution lacks.
 #[derive(Deserialize)]
@@ -45,6 +50,9 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
     if jobs.is_empty() {
         return Ok(());
     }
+    if let Some(approval) = rejected_approval(services, &run, &cause).await? {
+        return approvals::on_rejection(services, &jobs, &run, approval, &cause).await;
+    }
     let tail = OutputTail::read(services, &run).await?;
     let cause = tail.append_to(&cause);
     let report = ProblemReport {
@@ -62,6 +70,26 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
         link: services.settings.execution_url(run.id),
     };
     incidents::on_problem(services, &jobs, &report).await
+}
+
+/// Returns the approval whose rejection is the whole cause of a run's failure. The words alone could be a command's output.
+async fn rejected_approval(services: &Services, run: &Execution, cause: &str) -> Result<Option<Id>> {
+    let Some(rejection) = cause.find(approval::REJECTED).and_then(|start| cause.get(start..)) else { return Ok(None) };
+    if run.runner_type == approval::RUNNER {
+        return Ok(Some(run.id));
+    }
+    let query = Query::eq("trace", run.trace_id())
+        .and(Condition::Eq("runner", approval::RUNNER.into()))
+        .and(Condition::Eq("status", Status::Failed.into()))
+        .order(Order::Desc("start_timestamp"))
+        .limit(MAX_SEARCHED_APPROVALS);
+    for found in services.store.find_all::<Execution>(&query).await? {
+        // A cause may be cut short. One that goes on, such as with a failed cleanup, doesn't match.
+        if Failure::read(services, &found).await?.cause.starts_with(rejection) {
+            return Ok(Some(found.id));
+        }
+    }
+    Ok(None)
 }
 
 async fn on_failed_rule(services: &Services, instance: &TriggerInstance) -> Result<()> {

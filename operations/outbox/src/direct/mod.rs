@@ -54,7 +54,7 @@ impl Sender for DirectSender {
 
     async fn send(&self, services: &Services, attempt: &mut Attempt) -> Result<SendOutcome, StoreError> {
         let Some(routed) = attempt.message.route.clone() else { return Ok(SendOutcome::Empty) };
-        let route = match resolve_route(services, &routed.reference).await {
+        let route = match resolve_route(services, &routed).await {
             Ok(route) => route,
             Err(error) => return Ok(SendOutcome::Failed(error)),
         };

@@ -22,7 +22,7 @@ pub fn body(message: &OutboxMessage, route: &RouteMessage, routing_key: &str) ->
         }
         NotificationKind::Failed | NotificationKind::Message => "error",
         NotificationKind::Late => "warning",
-        NotificationKind::Approval | NotificationKind::Test => "info",
+        NotificationKind::Approval | NotificationKind::Rejected | NotificationKind::Test => "info",
     };
     let mut details = Object::from_iter([("Text".to_owned(), json!(shorten(&notification.text, MAX_TEXT_BYTES)))]);
     details

@@ -14,7 +14,10 @@ pub fn body(notification: &Notification) -> Value {
         NotificationKind::Failed => "attention",
         NotificationKind::Late => "warning",
         NotificationKind::Recovered => "good",
-        NotificationKind::Approval | NotificationKind::Message | NotificationKind::Test => "default",
+        NotificationKind::Approval
+        | NotificationKind::Rejected
+        | NotificationKind::Message
+        | NotificationKind::Test => "default",
     };
     let title = json!({"type": "TextRun", "text": subject(notification), "weight": "bolder", "color": color});
     let mut blocks = vec![json!({"type": "RichTextBlock", "inlines": [title]})];

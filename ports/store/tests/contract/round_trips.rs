@@ -67,7 +67,7 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         name if name == model::route::incident::Incident::COLLECTION.name => json!({"counted_since": time}),
         name if name == model::OutboxMessage::COLLECTION.name => {
             let notification = json!({"kind": "failed", "subject": fields["name"], "text": fields["data"]});
-            json!({"route": {"reference": "a.b", "lane": "chat", "notification": notification}})
+            json!({"route": {"id": id(1), "reference": "a.b", "lane": "chat", "notification": notification}})
         }
         name if name == model::WebhookRejections::COLLECTION.name => json!({"latest": []}),
         name if name == model::execution::wait::KeptSignal::COLLECTION.name => {

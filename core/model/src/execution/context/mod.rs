@@ -133,6 +133,8 @@ json_struct! {
         tasks: Vec<String> = "tasks",
         /// Those of `tasks` for which all items run again.
         reset: Vec<String> = "reset",
+        /// Ref of the rule whose unsuccessful run this repeats without changes.
+        rule: String = "rule",
         ..rest: OtherMembers,
     }
 }

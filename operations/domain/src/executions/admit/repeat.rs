@@ -2,7 +2,7 @@
 
 use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
 use model::execution::{Continuation, UntrustedText};
-use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _};
+use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _, Status};
 
 use super::history::History;
 use super::{AdmittedExecution, ExecutionRequest, Origin, Requester, Work, acting_team, edits};
@@ -11,6 +11,7 @@ use crate::executions::admit::{draft, untrusted};
 use crate::executions::control::steering;
 use crate::executions::pools::PoolRequest;
 use crate::executions::record::secrets::{self, ExecutionSecrets};
+use crate::routes::audience::rule_of;
 use crate::secrets::external_secrets::check_rerun;
 use crate::{DomainError, Result, Services};
 
@@ -100,6 +101,7 @@ impl Rerun<'_> {
         request.inherited = request.parameters.keys().filter(|name| !parameters.contains_key(*name)).cloned().collect();
         request.parameters.extend(parameters);
         request.task_input = input;
+        let has_same_pool = pool.as_deref().is_none_or(|pool| pool == original.pool.as_str());
         if pool.is_some() {
             request.pool = PoolRequest::new(pool);
         }
@@ -109,7 +111,16 @@ impl Rerun<'_> {
         }
         context.join_trace(original.trace_id());
         let [tasks, reset] = [tasks, reset].map(|names| Field::from((!names.is_empty()).then_some(names)));
-        context.server.rerun.set(RerunLink { original: Field::new(original.id), tasks, reset, ..RerunLink::default() });
+        let is_unchanged = changed.is_empty() && request.task_input.is_empty() && has_same_pool;
+        let counts_for_rule = is_unchanged && original.parent.is_none() && original.status != Status::Succeeded;
+        let rule = Field::from(rule_of(original).filter(|_| counts_for_rule).map(str::to_owned));
+        context.server.rerun.set(RerunLink {
+            original: Field::new(original.id),
+            tasks,
+            reset,
+            rule,
+            ..RerunLink::default()
+        });
         Ok(ExecutionRequest { origin: Origin::Rerun { is_validated }, context, delay, id, ..request })
     }
 }

@@ -6,6 +6,7 @@ pub(crate) mod completion_triggers;
 pub(crate) mod definition;
 pub mod external;
 pub mod finish;
+mod job_reruns;
 pub mod output;
 pub mod post_run;
 pub mod remote_work;

@@ -13,7 +13,7 @@ use super::completion_triggers::{action_trigger, failure_trigger, notifications,
 use super::retry_policy::retries;
 use crate::executions::StoredExecution;
 use crate::executions::admit::{AdmittedExecution, awaited_approvals, consents, submit};
-use crate::executions::run::rule_keys;
+use crate::executions::run::{job_reruns, rule_keys};
 use crate::triggers::ACTION_TRIGGER;
 use crate::triggers::ownership::team_of_report;
 use crate::{DomainError, Result, Services, routes};
@@ -26,6 +26,7 @@ pub async fn needs_post_run(services: &Services, execution: &Execution) -> Resul
     }
     if execution.coverage.is_some()
         || execution.continuation.is_some()
+        || routes::audience::rule_of_rerun(execution).is_some()
         || execution.cause.as_ref().is_some_and(|cause| cause.rule_key.is_some())
     {
         return Ok(true);
@@ -46,6 +47,7 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
         consents::record(services, &execution).await?;
         services.notify_parent_workflow(&execution).await?;
         awaited_approvals::on_completed(services, &execution).await?;
+        job_reruns::on_completed(services, &execution).await?;
         routes::on_completed(services, &execution).await?;
         let retries = retries(services, &execution).await?;
         let mut instances = notifications(services, &execution).await?;

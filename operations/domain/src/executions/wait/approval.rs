@@ -15,6 +15,8 @@ use crate::{DomainError, Result, Services};
 pub const RUNNER: &str = "approval";
 /// The `error` in the result of an approval that has expired.
 pub const EXPIRED: &str = "Expired without a decision";
+/// Start of the `error` of one that was rejected.
+pub(crate) const REJECTED: &str = "Rejected by";
 
 const MAX_COMMENT_CHARS: usize = 2_000;
 
@@ -106,7 +108,7 @@ pub fn outcome(mut result: Object, approval: &Approval) -> (Status, Value) {
         let user = approval.decided_by.as_deref().unwrap_or_default();
         // Lists show only the last line of an error.
         let reason = approval.comment.as_ref().map(|comment| format!(": {}", comment.replace(['\r', '\n'], " ")));
-        result.insert("error".to_owned(), format!("Rejected by {user}{}", reason.unwrap_or_default()).into());
+        result.insert("error".to_owned(), format!("{REJECTED} {user}{}", reason.unwrap_or_default()).into());
     }
     let status = if approval.approved { Status::Succeeded } else { Status::Failed };
     (status, result.into())

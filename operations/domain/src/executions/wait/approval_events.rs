@@ -27,6 +27,7 @@ pub async fn request(services: &Services, approval: &Execution, result: &Value) 
         route: text("route"),
         title: text("title"),
         web_url: format!("{}/inquiries/{}", services.settings.webui_base_url, approval.id),
+        details: text("details"),
         users: texts(result.get("users")),
         roles: texts(result.get("roles")),
         expires_at: approval.expires_at.or_else(|| Some(services.now().saturating_add(ttl?))),

@@ -1,0 +1,192 @@
+//! What opens and ends an incident, and what it outlasts.
+
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use e2e::repo::write;
+use e2e::smtp::SmtpServer;
+use e2e::{Node, NodeOptions, binary, eventually};
+use serde_json::{Value, json};
+
+use super::{Bed, TIMEOUT};
+
+fn route(smtp: &SmtpServer, name: &str) -> Value {
+    json!({"name": name, "mail": smtp.route("ops@example.test"), "events": ["failed", "recovered", "late", "approval"]})
+}
+
+/// Returns an action that exits with a code.
+fn job(code: u8) -> Value {
+    let parameters = json!({"cmd": {"default": format!("exit {code}")}});
+    json!({"name": "job", "runner_type": "local-shell-cmd", "parameters": parameters})
+}
+
+async fn set_files(bed: &Bed, files: Value) -> Result<()> {
+    for (path, content) in files.as_object().context("files")? {
+        write(&bed.node.data_dir, &format!("packs/ops/{path}"), &content.to_string())?;
+    }
+    bed.register().await
+}
+
+/// Returns the subjects of all messages that a route has queued so far.
+async fn subjects(bed: &Bed, smtp: &SmtpServer, route: &str) -> Result<Vec<String>> {
+    let marker = format!("Marker {}.", smtp.mails().len());
+    bed.notify(route, &marker, "text").await?;
+    smtp.wait_for(&marker).await;
+    Ok(smtp.mails().into_iter().map(|mail| mail.subject).filter(|subject| !subject.starts_with("Marker")).collect())
+}
+
+/// Waits until the only scheduled job meets a condition.
+async fn schedule(bed: &Bed, what: &str, condition: impl Fn(&Value) -> bool) -> Value {
+    eventually(what, TIMEOUT, || async {
+        bed.api.get("/v1/schedules").await.ok()?.get(0).filter(|job| condition(job)).cloned()
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn messages_and_incidents_outlast_new_names_and_a_restore() -> Result<()> {
+    let Some(mut smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let (mut bed, dir) = (Bed::start(NodeOptions::default()).await?, tempfile::tempdir()?);
+    smtp.stop().await;
+    set_files(&bed, json!({"routes/first.yaml": route(&smtp, "first"), "actions/job.yaml": job(1)})).await?;
+    bed.api.run("ops.job", json!({})).await?;
+    bed.failure("Can't reach the mail server").await;
+
+    // The first change keeps the destination, and the second one the file.
+    let mut renamed = route(&smtp, "second");
+    std::fs::remove_file(bed.node.data_dir.join("packs/ops/routes/first.yaml"))?;
+    set_files(&bed, json!({"routes/second.yaml": renamed})).await?;
+    renamed["name"] = "third".into();
+    renamed["mail"]["to"] = "new@example.test".into();
+    set_files(&bed, json!({"routes/second.yaml": renamed})).await?;
+
+    bed.node.kill();
+    let (archive, restored) = (dir.path().join("backup"), dir.path().join("restored"));
+    for (command, data_dir) in [("backup --with-key", &bed.node.data_dir), ("restore", &restored)] {
+        let mut squall = Command::new(binary("squall"));
+        let output = squall.args(command.split(' ')).arg(&archive).arg("--data-dir").arg(data_dir).output()?;
+        ensure!(output.status.success(), "{output:?}");
+    }
+    let node = Node::start_in(&restored, NodeOptions::default()).await?;
+    let bed = Bed { api: node.admin().await?, node };
+    let routes = bed.api.get("/v1/routes").await?;
+    assert_eq!(json!([routes[0]["ref"], routes[0]["waiting"], routes[1]]), json!(["ops.third", 1, null]));
+    assert_eq!(bed.api.get("/v1/outbox").await?[0]["route"], "ops.third");
+
+    smtp.restart().await?;
+    bed.run("ops.job", json!({"cmd": "true"})).await?;
+    assert_eq!(smtp.wait_for("Recovered").await.to, ["new@example.test"]);
+    assert_eq!(subjects(&bed, &smtp, "ops.third").await?, ["Failed: ops.job", "Recovered: ops.job"]);
+
+    // An unrelated route doesn't get the messages of a removed one, which wait for its return.
+    smtp.stop().await;
+    bed.notify("ops.third", "Private", "text").await?;
+    std::fs::remove_file(restored.join("packs/ops/routes/second.yaml"))?;
+    set_files(&bed, json!({"routes/other.yaml": route(&smtp, "other")})).await?;
+    assert_eq!(bed.failure("removed or disabled").await["status"], "undelivered");
+    smtp.restart().await?;
+    set_files(&bed, json!({"routes/second.yaml": renamed})).await?;
+    bed.st2("outbox retry ops.third")?;
+    assert_eq!(smtp.wait_for("Private").await.to, ["new@example.test"]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn job_that_is_always_slow_has_one_incident() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let bed = Bed::start(NodeOptions::default()).await?;
+    let mut rule = json!({
+        "name": "slow", "enabled": true, "expect": {"success_within": "1s"},
+        "trigger": {"type": "core.st2.IntervalTimer", "parameters": {"unit": "seconds", "delta": 2}},
+        "action": {"ref": "core.wait", "parameters": {"duration": "2s"}},
+    });
+    let mut mail = route(&smtp, "mail");
+    mail["remind_every"] = "5s".into();
+    set_files(&bed, json!({"routes/mail.yaml": mail, "rules/slow.yaml": rule})).await?;
+    smtp.wait_for("Late").await;
+    let before = schedule(&bed, "a success", |job| job["last_success"].is_string()).await;
+    schedule(&bed, "another success", |job| job["last_success"] != before["last_success"]).await;
+    smtp.wait_for("Still late").await;
+    let mut sent = subjects(&bed, &smtp, "ops.mail").await?;
+    sent.retain(|subject| subject != "Still late: ops.slow");
+    assert_eq!(sent, ["Late: ops.slow"]);
+
+    rule["expect"]["success_within"] = "1h".into();
+    set_files(&bed, json!({"rules/slow.yaml": rule})).await?;
+    smtp.wait_for("Recovered: ops.slow").await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_an_unchanged_rerun_recovers_a_job() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let bed = Bed::start(NodeOptions::default()).await?;
+    let rule = json!({
+        "name": "nightly", "enabled": true, "action": {"ref": "ops.job"},
+        "trigger": {"type": "core.st2.CronTimer", "parameters": {"year": 2098, "hour": 3}},
+    });
+    let rerun = async |id: &Value, parameters: Value, status: &str| -> Result<Value> {
+        let path = format!("/v1/executions/{}/re_run", id.as_str().context("an id")?);
+        let id = bed.api.post(&path, &json!({"parameters": parameters})).await?["id"].take();
+        assert_eq!(bed.api.finished(id.as_str().context("an id")?, TIMEOUT).await["status"], status);
+        Ok(id)
+    };
+    // The list of schedules doesn't depend on a route.
+    for (has_route, state, count) in [(false, "ok", 2), (true, "unstable", 4)] {
+        let mut mail = route(&smtp, "mail");
+        mail["enabled"] = has_route.into();
+        set_files(&bed, json!({"routes/mail.yaml": mail, "rules/nightly.yaml": rule, "actions/job.yaml": job(1)}))
+            .await?;
+        bed.st2("schedule run ops.nightly")?;
+        let failed = schedule(&bed, "the failure", |job| job["state"] == "failing").await["execution"].take();
+        if has_route {
+            smtp.wait_for("Failed").await;
+        }
+        rerun(&failed, json!({"cmd": "true"}), "succeeded").await?;
+        let again = rerun(&failed, json!({}), "failed").await?;
+        set_files(&bed, json!({"actions/job.yaml": job(0)})).await?;
+        let fixed = rerun(&again, json!({}), "succeeded").await?;
+        let listed = schedule(&bed, state, |job| job["state"] == state).await;
+        assert_eq!(listed["runs"].as_array().map(Vec::len), Some(count), "{listed}");
+        assert!(listed["runs"].to_string().contains(&fixed.to_string()), "{listed}");
+    }
+    smtp.wait_for("Recovered").await;
+    assert_eq!(subjects(&bed, &smtp, "ops.mail").await?, ["Failed: ops.nightly", "Recovered: ops.nightly"]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn approval_has_its_details_and_its_rejection_is_no_incident() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let bed = Bed::start(NodeOptions::default()).await?;
+    let ask = json!({"action": "core.approve", "input": {"title": "Deploy", "details": "replicas: 2 -> 5"}});
+    let files = json!({
+        "routes/mail.yaml": route(&smtp, "mail"),
+        "actions/job.yaml": job(0),
+        "actions/flow.yaml": {"name": "flow", "runner_type": "orquesta", "entry_point": "workflows/flow.yaml"},
+        "actions/workflows/flow.yaml": {"version": 1.0, "tasks": {"ask": ask}},
+        "policies/ask.yaml": {"name": "ask", "resource_ref": "ops.job", "policy_type": "action.approval", "parameters": {"allow_requester": true}},
+    });
+    set_files(&bed, files).await?;
+    let decide = async |decision: &str| -> Result<Value> {
+        let find = || async { Some(bed.api.get("/v1/inquiries").await.ok()?[0]["id"].as_str()?.to_owned()) };
+        let id = eventually("an approval", TIMEOUT, find).await;
+        bed.api.post(&format!("/v1/inquiries/{id}/{decision}"), &json!({"comment": "As discussed"})).await
+    };
+    bed.api.run("ops.flow", json!({})).await?;
+    let request = smtp.wait_for("Approval needed: Deploy").await;
+    assert!(request.text.contains("replicas: 2 -> 5"), "{request:?}");
+    decide("reject").await?;
+    let rejection = smtp.wait_for("Rejected: ops.flow").await;
+    assert!(rejection.text.contains("Rejected by st2admin: As discussed"), "{rejection:?}");
+
+    for (decision, subject) in [("reject", "Rejected: ops.job"), ("approve", "Failed: ops.job")] {
+        bed.api.run("ops.job", json!({"cmd": "echo 'Rejected by st2admin' >&2; exit 1"})).await?;
+        decide(decision).await?;
+        smtp.wait_for(subject).await;
+    }
+    let mut sent = subjects(&bed, &smtp, "ops.mail").await?;
+    sent.retain(|subject| !subject.starts_with("Approval needed"));
+    assert_eq!(sent, ["Rejected: ops.flow", "Rejected: ops.job", "Failed: ops.job"]);
+    Ok(())
+}
