@@ -29,21 +29,31 @@ impl Envelope {
 pub struct MailRoute<'a> {
     pub name: String,
     pub envelope: &'a Envelope,
-    /// Names of the jobs that it reports; empty if it reports the whole pack.
-    pub jobs: Vec<&'a str>,
+    pub jobs: Selection<'a>,
 }
 
-/// Returns one route for each envelope.
+/// The jobs that a route reports, by their names.
+pub enum Selection<'a> {
+    Only(Vec<&'a str>),
+    AllExcept(Vec<&'a str>),
+}
+
+/// Returns one route for each envelope. The last envelope also gets the jobs that are added later, as it would in cron.
 pub fn routes(jobs: &[Job]) -> Vec<MailRoute<'_>> {
     let mut routes: Vec<MailRoute<'_>> = Vec::new();
+    let last = jobs.iter().rev().find_map(|job| job.envelope.as_ref());
     for envelope in jobs.iter().filter_map(|job| job.envelope.as_ref()) {
         if routes.iter().any(|route| route.envelope == envelope) {
             continue;
         }
         let name = if routes.is_empty() { "mail".to_owned() } else { format!("mail_{}", routes.len() + 1) };
-        let own = jobs.iter().filter(|job| job.envelope.as_ref() == Some(envelope));
-        let own = Vec::from_iter(own.map(|job| job.name.as_str()));
-        routes.push(MailRoute { name, envelope, jobs: if own.len() == jobs.len() { Vec::new() } else { own } });
+        let names = |are_own: bool| {
+            let found = jobs.iter().filter(|job| (job.envelope.as_ref() == Some(envelope)) == are_own);
+            Vec::from_iter(found.map(|job| job.name.as_str()))
+        };
+        let jobs =
+            if last == Some(envelope) { Selection::AllExcept(names(false)) } else { Selection::Only(names(true)) };
+        routes.push(MailRoute { name, envelope, jobs });
     }
     routes
 }

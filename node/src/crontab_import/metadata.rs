@@ -3,12 +3,9 @@
 use pycompat::yaml::Style;
 
 use super::jobs::Job;
-use super::mail::{MailRoute, password_key};
+use super::mail::{MailRoute, Selection, password_key};
 use super::timing::Timing;
 use super::{CrontabArguments, script};
-
-const ACTIONS_COMMENT: &str =
-    "# Only these jobs are reported. Add new jobs here, or remove the list to report the whole pack.";
 
 pub fn manifest(pack: &str, author: &str) -> String {
     let (pack, author) = (scalar(pack), scalar(author));
@@ -74,7 +71,13 @@ pub fn route(pack: &str, route: &MailRoute<'_>, arguments: &CrontabArguments) ->
         let (user, key) = (scalar(user), password_key(pack));
         format!("  username: {user}\n  password: \"{{{{ st2kv.system['{key}'] | decrypt_kv }}}}\"\n")
     });
-    let actions = Vec::from_iter(route.jobs.iter().map(|job| format!("{pack}.{job}")));
+    let (comment, field, jobs) = match &route.jobs {
+        Selection::Only(jobs) => ("Only these jobs are reported.", "actions", jobs),
+        Selection::AllExcept(jobs) => {
+            ("All other jobs are reported, including those that you add.", "exclude_actions", jobs)
+        }
+    };
+    let actions = Vec::from_iter(jobs.iter().map(|job| format!("{pack}.{job}")));
     format!(
         "{heading}mail:
   url: {url}
@@ -87,11 +90,8 @@ events: [failed, recovered, late]
         login = login.unwrap_or_default(),
         from = scalar(&route.envelope.from),
         to = list(&route.envelope.to),
-        actions = if actions.is_empty() {
-            String::new()
-        } else {
-            format!("{ACTIONS_COMMENT}\nactions: {}\n", list(&actions))
-        },
+        actions =
+            if actions.is_empty() { String::new() } else { format!("# {comment}\n{field}: {}\n", list(&actions)) },
     )
 }
 

@@ -2,7 +2,7 @@
 
 use super::CrontabArguments;
 use super::jobs::{Job, Remark, Translation};
-use super::mail::MailRoute;
+use super::mail::{MailRoute, Selection};
 
 pub fn summary(translation: &Translation, routes: &[MailRoute<'_>], arguments: &CrontabArguments) -> String {
     let mut notes = mail_notes(&translation.jobs, routes, arguments);
@@ -32,10 +32,11 @@ fn mail_notes(jobs: &[Job], routes: &[MailRoute<'_>], arguments: &CrontabArgumen
         format!("Failed and late runs are mailed to {} through {server}.", route.envelope.to.join(", "))
     };
     let mut notes = Vec::from_iter(routes.iter().map(describe));
-    let limited = routes.iter().filter(|route| !route.jobs.is_empty());
-    let files = Vec::from_iter(limited.map(|route| format!("routes/{}.yaml", route.name))).join(" or ");
-    if !files.is_empty() {
-        notes.push(format!("A job that you add later is mailed only if you list it under `actions` in {files}."));
+    if routes.len() > 1
+        && let Some(route) = routes.iter().find(|route| matches!(route.jobs, Selection::AllExcept(_)))
+    {
+        let to = route.envelope.to.join(", ");
+        notes.push(format!("Jobs that you add later are reported to {to}, by routes/{}.yaml.", route.name));
     }
     if !routes.is_empty() {
         notes.push("The output of successful runs is kept in the history. Unlike cron, Squall doesn't mail it.".into());
