@@ -133,7 +133,7 @@ async fn messages_that_keep_failing_are_reported_and_block_nothing() {
 }
 
 #[tokio::test]
-async fn outage_neither_drops_nor_reorders_messages() {
+async fn outage_of_an_hour_neither_drops_nor_reorders_messages() {
     let bed = Bed::new(ServiceKind::Webhook).await;
     bed.service.set_failing(Some(("", StatusCode::SERVICE_UNAVAILABLE)));
     for number in [1, 2, 3] {
@@ -141,7 +141,10 @@ async fn outage_neither_drops_nor_reorders_messages() {
     }
     let outage = async {
         // Four attempts with the first message, and one with each of the others.
-        bed.service.failed(6).await;
+        for failures in 1..=6 {
+            bed.service.failed(failures).await;
+            bed.clock.skip(Duration::from_secs(15 * 60));
+        }
         bed.service.set_failing(None);
     };
     tokio::join!(outage, bed.send_all(1));

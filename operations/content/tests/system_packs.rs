@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use async_trait::async_trait;
 use content::{BootstrapOptions, Kind, RegisterRequest, bootstrap, register};
+use domain::executions::{self, Call};
 use domain::{ClusterNodes, DomainError, Feature, Parts, Rbac, Services};
 use model::resource::to_object;
 use model::{Action, Object, Resource, Rule, Trigger};
@@ -474,7 +475,8 @@ impl ClusterNodes for MixedNodes {
     }
 
     fn supports(&self, feature: Feature) -> bool {
-        ![Feature::MISTRAL, Feature::START_POLICIES, Feature::CRONTAB, Feature::FAILURE_TRIGGER].contains(&feature)
+        ![Feature::MISTRAL, Feature::START_POLICIES, Feature::CRONTAB, Feature::FAILURE_TRIGGER, Feature::ROUTES]
+            .contains(&feature)
     }
 }
 
@@ -491,6 +493,26 @@ async fn upgrade_delays_only_mistral_workflows() {
     {
         let found = bench.services.catalog.action(action).await.unwrap();
         assert_eq!(found.is_some(), is_registered, "{action}");
+    }
+}
+
+#[tokio::test]
+async fn routes_and_notify_are_refused_until_all_nodes_know_them() {
+    let mut bench = Bench::bootstrapped().await;
+    let upgraded = bench.services.clone();
+    let parts = Parts::single_node(upgraded.store.clone(), upgraded.settings.clone(), Rbac::Off);
+    let mixed = Services::new(Parts { nodes: Some(Arc::new(MixedNodes)), ..parts });
+    bench.pack("ops", &[("routes/a.yaml", "{name: a, chat: {channel: ops}}")]);
+    for (services, is_upgraded) in [(mixed, false), (upgraded, true)] {
+        bench.services = services.clone();
+        let registered = bench.register(&["ops"]).await.map(drop);
+        let call = Call::new("ana", "core.notify", to_object(&json!({"route": "ops.a", "subject": "Hello"})));
+        let notified = executions::request(&services, call).await.map(drop);
+        for outcome in [registered, notified] {
+            let is_gated = outcome.map_err(|error| error.to_string().contains("until all nodes"));
+            assert_eq!(is_gated, if is_upgraded { Ok(()) } else { Err(true) });
+        }
+        assert_eq!(services.store.count_all::<model::Route>(&Query::all()).await.unwrap(), u64::from(is_upgraded));
     }
 }
 

@@ -1,12 +1,13 @@
 //! An outbox with its chat service.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use chatops::service::ChatService;
 use chatops::stand_in::StandIn;
 use chatops::{ChatSender, ServiceKind, services};
-use domain::Services;
+use domain::{Parts, Rbac, Services, Settings};
 use model::resource::to_object;
 use model::{Clock, OutboxMessage, SystemClock, Timestamp, Versioned};
 use outbox::Outbox;
@@ -16,11 +17,28 @@ use test_support::until;
 
 pub const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// The system's time, plus the seconds that a test has skipped.
+#[derive(Debug, Default)]
+pub struct SkippingClock(AtomicU64);
+
+impl SkippingClock {
+    pub fn skip(&self, time: Duration) {
+        self.0.fetch_add(time.as_secs(), Ordering::SeqCst);
+    }
+}
+
+impl Clock for SkippingClock {
+    fn now(&self) -> Timestamp {
+        SystemClock.now().saturating_add(Duration::from_secs(self.0.load(Ordering::SeqCst)))
+    }
+}
+
 /// A chat service, and the store with the outbox.
 pub struct Bed {
     pub service: StandIn,
     pub adapter: Arc<dyn ChatService>,
     services: Arc<Services>,
+    pub clock: Arc<SkippingClock>,
     pub now: Timestamp,
 }
 
@@ -28,7 +46,10 @@ impl Bed {
     pub async fn new(kind: ServiceKind) -> Self {
         let service = StandIn::start(kind).await;
         let adapter = services::open(kind, &service.options("ana")).unwrap();
-        Self { service, adapter, services: super::services().await, now: SystemClock.now() }
+        let (store, clock) = (store::SqliteStore::temporary().await.unwrap(), Arc::new(SkippingClock::default()));
+        let parts = Parts::single_node(Arc::new(store), Settings::default(), Rbac::Off);
+        let services = Services::new(Parts { clock: clock.clone(), ..parts });
+        Self { service, adapter, services, clock, now: SystemClock.now() }
     }
 
     /// Returns the outbox as another node sees it.
