@@ -39,16 +39,24 @@ const DESTRUCTIVE: &[&str] = &[
     "update",
 ];
 
+/// Options with which a command prints only a credential, for `$(…)` to capture.
+const CREDENTIAL_ONLY: [&str; 2] = ["only-token", "only-key"];
+
 pub async fn main(words: &[String]) -> u8 {
-    match run(words).await {
-        Ok(()) => 0,
-        Err(Error::Exit(code)) => code,
-        Err(Error::Operation(text)) => {
-            print_line(&format!("ERROR: {text}"));
+    // StackStorm's client prints errors to standard output, too
+    run(words).await.map_or_else(|error| report(error, print_line), |()| 0)
+}
+
+/// Prints an error, and returns the exit code.
+fn report(error: Error, print: fn(&str)) -> u8 {
+    match error {
+        Error::Exit(code) => code,
+        Error::Operation(text) => {
+            print(&format!("ERROR: {text}"));
             2
         }
-        Err(error) => {
-            print_line(&format!("ERROR: {error}\n"));
+        error => {
+            print(&format!("ERROR: {error}\n"));
             1
         }
     }
@@ -93,13 +101,14 @@ async fn run(words: &[String]) -> Result<()> {
         print_line(&format!("{count} pages written to {directory}"));
         return Ok(());
     }
-    let settings = Settings::load(&options)?;
+    // the command's options decide where an error in the settings is printed
+    let settings = Settings::load(&options);
     if options.has("print-config") {
-        print_now(&settings.print());
+        print_now(&settings?.print());
         return Err(Error::Exit(3));
     }
     let (command, run, words) = find_command(options.all("command"))?;
-    for warning in settings.warnings() {
+    for warning in settings.iter().flat_map(Settings::warnings) {
         print_line_to_stderr(&format!("warning: {warning}"));
     }
     execute(settings, command, run, words).await
@@ -145,7 +154,12 @@ fn no_command(group: clap::Command, words: &[String]) -> Error {
 }
 
 /// Parses the options and arguments of a command, and runs it.
-async fn execute(settings: Settings, mut command: clap::Command, run: Box<dyn Run>, words: &[String]) -> Result<()> {
+async fn execute(
+    settings: Result<Settings>,
+    mut command: clap::Command,
+    run: Box<dyn Run>,
+    words: &[String],
+) -> Result<()> {
     let runs_action = ["st2 run", "st2 action execute"].map(Some).contains(&command.get_bin_name());
     let parse = if DESTRUCTIVE.contains(&command.get_name()) { args::parse_strictly } else { args::parse };
     let matches = match parse(&mut command, words) {
@@ -153,7 +167,7 @@ async fn execute(settings: Settings, mut command: clap::Command, run: Box<dyn Ru
         Err(ParseError::Help) => {
             let reference = words.iter().find(|word| !word.starts_with('-'));
             if let Some(reference) = reference.filter(|_| runs_action) {
-                let context = context(settings, Matches::default(), words);
+                let context = context(settings?, Matches::default(), words);
                 auth::prepare(&context.client, &context.matches).await?;
                 return run_action::describe_action(&context, reference).await;
             }
@@ -171,14 +185,20 @@ async fn execute(settings: Settings, mut command: clap::Command, run: Box<dyn Ru
     if runs_action && !matches.has("ref-or-id") {
         return Err(usage_error(&command, "Missing action reference or id"));
     }
-    let context = context(settings, matches, words);
+    let is_captured = CREDENTIAL_ONLY.into_iter().any(|option| matches.has(option));
+    let divert = |error| if is_captured { Error::Exit(report(error, print_line_to_stderr)) } else { error };
+    let context = context(settings.map_err(divert)?, matches, words);
     let needs_credential = command.get_arguments().any(|arg| arg.get_id() == "token");
-    let advice = if needs_credential { auth::prepare(&context.client, &context.matches).await? } else { String::new() };
+    let advice = if needs_credential {
+        auth::prepare(&context.client, &context.matches).await.map_err(divert)?
+    } else {
+        String::new()
+    };
     let result = run.run(&context).await;
     if context.client.is_unauthorized() {
         print_line_to_stderr(&advice);
     }
-    result
+    result.map_err(divert)
 }
 
 fn context(settings: Settings, matches: Matches, words: &[String]) -> Context {

@@ -56,6 +56,18 @@ fn keeping_tasks_that_arent_run_again_starts_nothing() {
 }
 
 #[test]
+fn errors_are_not_printed_in_place_of_a_credential() {
+    let server = Server::start(|_, _| fault(403, "not you"));
+    let run = |line: &str| run(&server, &Vec::from_iter(line.split(' ')));
+    for line in ["auth ana -p wrong -t", "--config-file / auth ana -p wrong -t", "apikey create -k"] {
+        let printed = run(line);
+        assert!(printed.starts_with("--- stderr\n") && printed.contains("ERROR: "), "{line}: {printed}");
+        assert!(!printed.ends_with("exit Some(0)"), "{line}: {printed}");
+    }
+    assert!(run("auth ana -p wrong").starts_with("ERROR: "));
+}
+
+#[test]
 fn a_refused_end_is_an_error() {
     let server = Server::start(|request, _| match request.line.ends_with("gone") {
         true => fault(404, "there is none"),
