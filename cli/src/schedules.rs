@@ -4,7 +4,6 @@ use api::schedules::{ListSchedules, RunSchedule, Schedule, ScheduleHealth, Sched
 use api_client::IntoRequest;
 use model::EnforcementStatus;
 use model::rule::schedule::TickOutcome;
-use model::trigger::timer;
 use serde_json::{Value, json};
 
 use crate::args::{argument, option, resource_name};
@@ -12,7 +11,7 @@ use crate::command::{Command, columns, width};
 use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::output::{Format, value};
-use crate::terminal::{print_line, print_warning};
+use crate::terminal::print_line;
 
 const COLUMNS: [&str; 5] = ["job", "state", "schedule", "last runs", "duration"];
 /// Widths at which the cells wrap.
@@ -48,6 +47,9 @@ async fn list(context: &Context) -> Result<()> {
         print_line(LEGEND);
     }
     for job in &jobs {
+        if let Some(warning) = &job.times.warning {
+            print_line(&format!("{}: {}", job.reference, warning.replace(char::is_control, " ")));
+        }
         if let Some(cause) = &job.health.cause {
             let execution = job.health.execution.map(|id| format!(" (execution {id})")).unwrap_or_default();
             print_line(&format!("{}: {}{execution}", job.reference, cause.replace(char::is_control, " ")));
@@ -104,12 +106,4 @@ async fn run(context: &Context) -> Result<()> {
     let advice = start.execution.map(|id| format!(". To follow it, run: st2 execution tail {id}")).unwrap_or_default();
     print_line(&context.style.format.data(&json!(start)).unwrap_or_else(|| format!("{}{advice}", start.message)));
     Ok(())
-}
-
-/// Prints a warning if the execution is an unsuccessful run of a job, whose state a re-run won't change.
-pub fn warn_of_rerun(execution: &Value) {
-    if execution["status"] != "succeeded" && timer::TYPES.contains(&value::text(execution, "trigger.type")) {
-        let rule = value::text(execution, "rule.ref");
-        print_warning(&format!("A re-run doesn't clear the job's failure. For that, use: st2 schedule run {rule}"));
-    }
 }

@@ -13,10 +13,11 @@ use crate::api_client::ApiClient;
 use crate::config::{LogFormat, parse_address};
 use crate::crontab_import::CrontabArguments;
 use crate::host::{HostCommand, LocalNode};
+use crate::pack_add::AddArguments;
 use crate::pack_validate::ValidateArguments;
 use crate::schema_export::SchemaArguments;
 
-/// Event-driven automation in one binary, compatible with StackStorm.
+/// The Squall server: event-driven automation, compatible with StackStorm. Its client is `st2`.
 #[derive(Debug, Parser)]
 #[command(name = "squall", version, long_version = env!("LONG_VERSION"), about, long_about = None)]
 pub struct Arguments {
@@ -115,6 +116,10 @@ pub struct RuleTestArguments {
 pub enum PackCommand {
     /// Create a pack with an action, a workflow, a rule and their tests, or from a crontab.
     New(PackNewArguments),
+    /// Add a shell or plain Python script to a pack as an action. No node is needed.
+    ///
+    /// Example: squall pack add backup.sh --pack ops --param site --param days:integer=7 --hosts db1
+    Add(Box<AddArguments>),
     /// Run the tests of a pack's workflows, rules and Python code. No node is needed.
     ///
     /// The YAML tests in tests/workflows and tests/rules run no action. Python tests run with pytest, in a virtualenv with

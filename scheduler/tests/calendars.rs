@@ -2,7 +2,7 @@
 
 use model::Timestamp;
 use model::time::window::Window;
-use model::trigger::timer::{CRON, Schedule, check};
+use model::trigger::timer::{CRON, Schedule, check, warning};
 use serde_json::{Value, json};
 
 use crate::common::object;
@@ -80,6 +80,30 @@ fn invalid_window_names_its_field() {
 }
 
 #[test]
+fn reversed_ranges_and_impossible_dates_match_nothing() {
+    for (line, advice) in [
+        ("0 0 31 2 *", None),
+        ("0 0 31 4,6 *", Some("none of its months has that day.")),
+        ("0 22-2 * * *", Some("never fires. To wrap around, write 22-23,0-2.")),
+        ("50-10/5 * * * *", Some("list the values.")),
+        ("0 0 20-10 * *", Some("write 20-31,1-10.")),
+        ("0 0 * nov-feb *", Some("write 11-12,1-2.")),
+        ("0 0 * * fri-mon", Some("write 5-7,0-1.")),
+    ] {
+        let (parameters, now) = (object(json!({"crontab": line})), utc("2027-01-01 00:00"));
+        let schedule = Schedule::parse(CRON, &parameters, now).unwrap();
+        assert_eq!((schedule.next_after(now), schedule.describe().as_str()), (None, "never"), "{line}");
+        let found = warning(CRON, &parameters);
+        assert_eq!(found.is_some(), advice.is_some(), "{line}");
+        assert!(found.unwrap_or_default().ends_with(advice.unwrap_or_default()), "{line}");
+    }
+    for line in ["0 25-2 * * *", "0 22-2/0 * * *", "0 0 5-0 * *"] {
+        assert!(check(CRON, &object(json!({"crontab": line}))).is_err(), "{line}");
+    }
+    assert!(check(CRON, &object(json!({"hour": "22-2"}))).is_err());
+}
+
+#[test]
 fn crontab_lines_mean_what_they_do_in_cron() {
     for (line, ticks) in [
         ("30 8 * * 1-5", ["01-01 08:30", "01-04 08:30"]),
@@ -90,6 +114,9 @@ fn crontab_lines_mean_what_they_do_in_cron() {
         ("0 0 */31 * mon-fri/9", ["02-01 00:00", "03-01 00:00"]),
         ("0 0 * * 7", ["01-03 00:00", "01-10 00:00"]),
         ("0 0 * * sun-sun", ["01-03 00:00", "01-10 00:00"]),
+        ("0 22-2,6 * * *", ["01-01 06:00", "01-02 06:00"]),
+        ("0 0 20-10 * fri", ["01-08 00:00", "01-15 00:00"]),
+        ("0 0 1 * 6-1", ["02-01 00:00", "03-01 00:00"]),
         ("@weekly", ["01-03 00:00", "01-10 00:00"]),
         ("0 0 * * SAT-SUN", ["01-02 00:00", "01-03 00:00"]),
         ("0 0 1 feb-dec/3 *", ["02-01 00:00", "05-01 00:00"]),

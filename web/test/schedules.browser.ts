@@ -56,6 +56,18 @@ it("puts a failing job first, and runs, mutes and edits jobs", async () => {
   await context.close();
 });
 
+it("says why a job is never due", async () => {
+  const trigger = { type: "core.st2.CronTimer", parameters: { crontab: "0 22-2 * * *" } };
+  const action = { ref: "core.noop" };
+  await call(api, "POST", "/rules", { pack: "jobs", name: "nights", enabled: true, trigger, action });
+  const { context, page, faults } = await visit(browser, "/schedules?q=nights", signedIn);
+  const row = page.getByRole("row").filter({ hasText: "jobs.nights" });
+  expect(await row.textContent()).toMatch(/Never due.*never.*write 22-23,0-2.*Run now/);
+  await picture(page, "schedules-never");
+  expect(faults).toEqual([]);
+  await context.close();
+});
+
 it("shows failed runs on the pages of the action and of the rules", async () => {
   const { context, page, faults } = await visit(browser, "/actions/core.local", signedIn);
   await page.getByRole("region", { name: "Schedules" }).getByText("1 of 1 failed").waitFor();
@@ -65,13 +77,10 @@ it("shows failed runs on the pages of the action and of the rules", async () => 
     .first()
     .waitFor();
   await checkAccessibility(page);
-  await page.getByRole("link", { name: "Add schedule" }).click();
+  await page.getByRole("button", { name: "Schedule", exact: true }).click();
+  await page.getByRole("button", { name: "Edit jobs.report" }).click();
+  await page.getByRole("link", { name: "Open the rule editor" }).click();
   await page.locator('input[value="core.local"]').waitFor();
-  await page.goBack();
-  await page.getByRole("link", { name: "error: disk full", exact: true }).click();
-  await page.getByRole("button", { name: "Re-run", exact: true }).click();
-  await page.getByRole("link", { name: "run its schedule now" }).click();
-  await page.waitForURL("/schedules?q=jobs.report");
   await page.goto("/rules?q=jobs.report");
   await page.getByRole("img", { name: "1 fired, 1 failed" }).waitFor();
   expect(faults).toEqual([]);

@@ -55,6 +55,8 @@ pub struct ScheduleTimes {
     pub schedule: String,
     /// IANA name of the timer's time zone.
     pub timezone: String,
+    /// Why the schedule may not mean what it says.
+    pub warning: Option<String>,
     /// Time of the next run; for a muted job, of the first one after the mute.
     pub next_time: Option<Timestamp>,
     /// The first run in each quarter of an hour of the next 24 hours, in seconds after `next_time`.
@@ -81,6 +83,7 @@ pub struct ScheduleHealth {
 
 /// State of a job, in the order of the list. An `unstable` job has succeeded, but failed at least two of its last ten
 /// runs. A `scheduled` one has no outcome that the caller can see, and one that has `ended` has no further run.
+/// `never` means that no time matches its schedule.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ScheduleState {
@@ -93,6 +96,7 @@ pub enum ScheduleState {
     Scheduled,
     Muted,
     Ended,
+    Never,
     Disabled,
 }
 

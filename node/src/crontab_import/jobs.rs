@@ -18,7 +18,7 @@ const SECRET_WORDS: [&str; 5] = ["PASS", "_PWD", "SECRET", "TOKEN", "KEY"];
 pub struct Job {
     pub name: String,
     pub description: String,
-    /// `None` for `@reboot`, and for a schedule that no date matches.
+    /// `None` for `@reboot`.
     pub timing: Option<Timing>,
     pub user: Option<String>,
     pub variables: BTreeMap<String, String>,
@@ -120,9 +120,9 @@ impl<'a> Reader<'a> {
     fn add_job(&mut self, entry: Entry<'_>, comments: &[&str]) -> Result<()> {
         let Entry { schedule, user, command, input } = entry;
         let is_reboot = schedule == "@reboot";
-        let timing = if is_reboot { None } else { Timing::new(&schedule, self.zone())? };
-        if timing.is_none() && !is_reboot {
-            self.warn("no date matches this schedule, so the job has an action but no rule");
+        let timing = if is_reboot { None } else { Some(Timing::new(&schedule, self.zone())?) };
+        for warning in timing.iter().flat_map(Timing::warnings) {
+            self.warn(&warning);
         }
         if !input.is_empty() {
             self.warn("as in cron, the text after % is the command's standard input; \\% is a percent sign");

@@ -161,6 +161,7 @@ fn event(payload: serde_json::Value, id: Option<Id>, services: &Services) -> New
         trace_context: None,
         validate: true,
         fence: None,
+        only_rule: None,
     }
 }
 

@@ -56,6 +56,7 @@ impl Accepted {
             trace_context: call.trace_context,
             validate: true,
             fence: Some(fence.clone()),
+            only_rule: None,
         };
         Self { call: call.id, trigger: call.trigger, instance, event }
     }

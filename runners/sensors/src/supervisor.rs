@@ -466,6 +466,7 @@ impl SensorSupervisor {
             trace_context: None,
             validate: false,
             fence: None,
+            only_rule: None,
         };
         if self.shared.notices.try_send(event).is_err() {
             tracing::debug!(

@@ -49,6 +49,7 @@ pub(crate) async fn dispatch_trigger(run: &Attempt<'_>, payload: Value) -> Resul
         trace_context: Some(execution.child_trace_context()),
         validate: false,
         fence: None,
+        only_rule: None,
     };
     on_behalf_of(Some(execution.id), dispatch(run.services, event)).await?;
     Ok(())

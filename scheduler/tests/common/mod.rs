@@ -219,6 +219,7 @@ impl Bench {
             trace_context: None,
             validate: false,
             fence: None,
+            only_rule: None,
         };
         dispatch(&self.services, event).await.unwrap().unwrap()
     }

@@ -28,7 +28,9 @@ fn import(root: &Path, crontab: &str, arguments: &str, code: i32) -> Result<Stri
     let text = squall(format!("pack new --from-crontab - {arguments}"), code)?;
     let pack = arguments.split(' ').next().unwrap();
     if matches!(code, 0 | 3) {
-        squall(format!("pack validate --strict {pack}"), 0)?;
+        // Validation repeats the import's warning about such a range.
+        let strict = if text.contains("reversed range") { "" } else { " --strict" };
+        squall(format!("pack validate{strict} {pack}"), 0)?;
     } else {
         assert!(!root.join(pack).exists());
     }
@@ -78,6 +80,7 @@ fn schedules_keep_their_zones_and_get_names() -> Result<()> {
         ("app_sync", "*/60 * * * *", "Europe/Berlin", "1h"),
         ("app_send", "* * * * *", "Europe/Berlin", "5m"),
         ("true", "0,50 * * * *", "Asia/Tokyo", "10m"),
+        ("true_2", "0 0 31 2 *", "Asia/Tokyo", "12h"),
     ] {
         let rule = load(&format!("rules/{name}"));
         assert_eq!(rule["trigger"]["parameters"], json!({"crontab": crontab, "timezone": zone, "catch_up": "none"}));
@@ -87,6 +90,17 @@ fn schedules_keep_their_zones_and_get_names() -> Result<()> {
     let action = load("actions/backup");
     assert_eq!(action["description"], "Backup: \"all\" {{ data }}");
     assert_eq!(action["parameters"]["timeout"]["default"], "365d");
+    Ok(())
+}
+
+#[test]
+fn surprising_schedules_are_imported_with_a_warning() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let printed = import(folder.path(), "0 22-2 * * * a\n0 0 * * Sat-Sun b\n0 0 * * sun-tue c", "jobs", 0)?;
+    for part in ["Line 1: As in cron, the reversed range 22-2", "Line 2: Debian's cron ignores"] {
+        assert!(printed.contains(part) && !printed.contains("Line 3"), "{printed}");
+    }
+    assert_eq!(std::fs::read_dir(folder.path().join("jobs/rules"))?.count(), 3);
     Ok(())
 }
 
@@ -107,13 +121,18 @@ fn jobs_are_named_after_their_programs() -> Result<()> {
 }
 
 #[test]
-fn routes_that_omit_later_jobs_say_so() -> Result<()> {
+fn last_recipients_get_the_jobs_that_are_added_later() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    for (pack, second, is_limited) in [("same", "ana", false), ("other", "bob", true), ("silent", "", true)] {
-        let printed = import(folder.path(), &format!("MAILTO=ana\n@daily a\nMAILTO={second}\n@daily b"), pack, 0)?;
-        let route = std::fs::read_to_string(folder.path().join(pack).join("routes/mail.yaml"))?;
-        assert_eq!(printed.contains("under `actions` in routes/mail.yaml"), is_limited, "{printed}");
-        assert_eq!(route.contains("Add new jobs here"), is_limited, "{route}");
+    for (pack, second, route, excluded) in [
+        ("same", "ana", "mail", json!(null)),
+        ("other", "bob", "mail_2", json!(["other.one"])),
+        ("silent", "", "mail", json!(["silent.two"])),
+    ] {
+        let printed = import(folder.path(), &format!("MAILTO=ana\n@daily one\nMAILTO={second}\n@daily two"), pack, 0)?;
+        let route = std::fs::read_to_string(folder.path().join(format!("{pack}/routes/{route}.yaml")))?;
+        let route = pycompat::yaml::load(&route).unwrap();
+        assert_eq!(json!([route["actions"], route["exclude_actions"]]), json!([null, excluded]));
+        assert_eq!(printed.contains("add later are reported to bob"), second == "bob", "{printed}");
     }
     Ok(())
 }
@@ -187,6 +206,9 @@ async fn jobs_run_as_in_cron_and_mail_their_own_recipients() -> Result<()> {
     assert!(first.text.contains("/no/first"), "{}", first.text);
     assert_eq!(second.to, ["c@example.org"]);
     assert_eq!((second.from.as_str(), smtp.mails().len()), ("cron@example.org", 2));
+    api.post("/v1/actions", &json!({"pack": "mailed", "name": "later", "runner_type": "local-shell-cmd"})).await?;
+    api.run("mailed.later", json!({"cmd": "false"})).await?;
+    assert_eq!(smtp.wait_for("mailed.later").await.to, ["c@example.org"]);
 
     let (_, rule) = RECIPE.split_once("# jobs/rules/mail_disk_report.yaml\n").unwrap();
     let rule = rule.split_once("```").unwrap().0.replace("jobs.mail", "mailed.mail").replace("jobs.df", "parked.echo");

@@ -37,7 +37,8 @@ async fn jobs_are_listed_run_and_measured_within_each_users_rights() -> Result<(
     for (reference, action) in [("db.backup", &noop), ("zebra.backup", &noop), ("ops.backup", &failing)] {
         admin.post("/v1/rules", &rule(reference, action)).await?;
     }
-    run(operator, 403, "zebra.backup").await?;
+    let refusal = run(operator, 403, "zebra.backup").await?["faultstring"].to_string();
+    assert!(refusal.contains("isn't allowed to run the job") && !refusal.contains("rule_mute"), "{refusal}");
     assert!(st2(operator, "schedule run db.backup", &json!({})).await?.starts_with("Started"));
     let failed = run(admin, 200, "ops.backup").await?;
 
@@ -63,10 +64,6 @@ async fn jobs_are_listed_run_and_measured_within_each_users_rights() -> Result<(
         json!([1, 0])
     );
 
-    let rerun = format!("execution re-run --async {}", failed["execution"].as_str().context("an id")?);
-    let output = st2(admin, &rerun, &json!({})).await?;
-    assert!(output.contains("st2 schedule run ops.backup"), "{output}");
-
     check_user_without_executions(&teams).await?;
     check_metrics(admin).await?;
 
@@ -78,6 +75,30 @@ async fn jobs_are_listed_run_and_measured_within_each_users_rights() -> Result<(
     assert_eq!(listed(operator, "db.backup disabled").await[0]["next_time"], Value::Null);
     run(operator, 400, "db.backup").await?;
     check_times(admin).await
+}
+
+#[tokio::test]
+async fn job_that_is_never_due_runs_on_request_and_alone() -> Result<()> {
+    let teams = Teams::start().await?;
+    let admin = &teams.admin;
+    for reference in ["ops.asked", "ops.other"] {
+        let mut definition = rule(reference, &json!({"ref": "core.noop"}));
+        definition["trigger"]["parameters"] = json!({"crontab": "0 22-2 * * *"});
+        admin.post("/v1/rules", &definition).await?;
+    }
+    listed(admin, "ops.asked never, ops.other never").await;
+    let table = st2(admin, "schedule list", &json!({})).await?;
+    assert!(table.contains("write 22-23,0-2"), "{table}");
+
+    let start = run(admin, 200, "ops.asked").await?;
+    let tick = start["trigger_instance"].as_str().context("an id")?;
+    st2(admin, &format!("trigger-instance re-emit {tick}"), &json!({})).await?;
+    eventually("a second run", DEADLINE, || async {
+        (admin.get("/v1/schedules").await.ok()?[0]["runs"][1]["outcome"] == "succeeded").then_some(())
+    })
+    .await;
+    assert_eq!(admin.get("/v1/executions").await?.as_array().map(Vec::len), Some(2));
+    Ok(())
 }
 
 async fn check_user_without_executions(teams: &Teams) -> Result<()> {
@@ -126,6 +147,9 @@ async fn check_times(admin: &Api) -> Result<()> {
         (crontab("30 6,18 * * 0"), "at 06:30 and 18:30 on Sundays"),
         (crontab("0 0 1,15 * 1"), "at 00:00 on days 1 and 15 of the month and on Mondays"),
         (crontab("0 0 1-31 6-8 1"), "at 00:00 every day in June to August"),
+        (crontab("0 0 20-10 * 1"), "at 00:00 on Mondays"),
+        (crontab("0 0 1 * 6-1"), "at 00:00 on day 1 of the month"),
+        (crontab("0 0 31 2 *"), "never"),
         (json!({"day": 13, "day_of_week": "fri"}), "at 00:00 on day 13 of the month, but only on Fridays"),
         (json!({"day": "last fri", "hour": 18}), "at 18:00 on the last Friday of the month"),
         (json!({"second": "*/30"}), "every 30 seconds"),

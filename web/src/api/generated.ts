@@ -137,6 +137,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/actions/scripts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Create an action from a script.
+         * @description Needs: The permission `action_create`.
+         */
+        post: operations["post_actions_scripts"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actions/scripts/preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check a script, and return the files of its action without saving them.
+         * @description Needs: The permission `action_create`.
+         */
+        post: operations["post_actions_scripts_preview"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/actions/views/entry_point/{ref}": {
         parameters: {
             query?: never;
@@ -279,6 +319,30 @@ export interface paths {
          * @description Needs: The permission `action_create`.
          */
         post: operations["post_actions_ref_clone"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actions/{ref}/script": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the script and settings from which an action was created.
+         * @description Needs: The permission `action_view`.
+         */
+        get: operations["get_actions_ref_script"];
+        /**
+         * Replace the script and settings of an action.
+         * @description Needs: The permission `action_modify`.
+         */
+        put: operations["put_actions_ref_script"];
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -2150,7 +2214,11 @@ export interface paths {
          */
         get: operations["get_rbac_role_assignments"];
         put?: never;
-        post?: never;
+        /**
+         * Assign a role to a user.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_rbac_role_assignments"];
         delete?: never;
         options?: never;
         head?: never;
@@ -2171,7 +2239,11 @@ export interface paths {
         get: operations["get_rbac_role_assignments_id"];
         put?: never;
         post?: never;
-        delete?: never;
+        /**
+         * Remove a direct role assignment.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_rbac_role_assignments_id"];
         options?: never;
         head?: never;
         patch?: never;
@@ -2210,6 +2282,74 @@ export interface paths {
          */
         get: operations["get_rbac_roles_name"];
         put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/shares/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List who may run an action.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_rbac_shares_ref"];
+        put?: never;
+        /**
+         * Let a user run an action and see its results.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_rbac_shares_ref"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/shares/{ref}/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Stop sharing an action with a user.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_rbac_shares_ref_name"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/switch": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the state of RBAC, or preview turning it on.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_rbac_switch"];
+        /**
+         * Turn RBAC on for all nodes.
+         * @description Needs: An administrator's login.
+         */
+        put: operations["put_rbac_switch"];
         post?: never;
         delete?: never;
         options?: never;
@@ -3317,6 +3457,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/user/password": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Change the current user's password.
+         * @description Needs: A login.
+         */
+        put: operations["put_user_password"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/users": {
         parameters: {
             query?: never;
@@ -3330,6 +3490,54 @@ export interface paths {
          */
         get: operations["get_users"];
         put?: never;
+        /**
+         * Add a user.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_users"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/users/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Remove a user.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_users_name"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/users/{name}/account": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a user's source and status.
+         * @description Needs: A login.
+         */
+        get: operations["get_users_name_account"];
+        /**
+         * Disable or enable a user.
+         * @description Needs: An administrator's login.
+         */
+        put: operations["put_users_name_account"];
         post?: never;
         delete?: never;
         options?: never;
@@ -3351,6 +3559,46 @@ export interface paths {
          * @description Needs: An administrator's login.
          */
         post: operations["post_users_name_may"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/users/{name}/password": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Set a user's password.
+         * @description Needs: An administrator's login.
+         */
+        put: operations["put_users_name_password"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/users/{name}/password_link": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Create a single-use link that sets a user's password.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_users_name_password_link"];
         delete?: never;
         options?: never;
         head?: never;
@@ -3567,6 +3815,46 @@ export interface paths {
          * @description Needs: The permission `action_execute`.
          */
         post: operations["post_workflows_try"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/password_link/check": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check a password link without using it up.
+         * @description Needs: No authentication required.
+         */
+        post: operations["post_auth_password_link_check"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/password_link/redeem": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Set a password with a single-use link.
+         * @description Needs: No authentication required.
+         */
+        post: operations["post_auth_password_link_redeem"];
         delete?: never;
         options?: never;
         head?: never;
@@ -3891,6 +4179,17 @@ export interface components {
                 [key: string]: unknown;
             };
         };
+        /** @description The people who may run an action, besides administrators. */
+        ActionShares: {
+            /** @description Users with whom it is shared. */
+            users: string[];
+            /** @description Roles that permit running it. */
+            roles: string[];
+            /** @description The team that owns it. */
+            team: string | null;
+            /** @description Reasons why a share may give more or less than expected. */
+            warnings: string[];
+        };
         /** @description An action as it was when the execution was requested. */
         ActionSnapshot: {
             id?: string | null;
@@ -3922,6 +4221,10 @@ export interface components {
             draft?: boolean | null;
         } & {
             [key: string]: unknown;
+        };
+        AddedUser: {
+            name: string;
+            link?: components["schemas"]["PasswordLink"] | null;
         };
         /** @description The acknowledgement of a command. */
         AliasExecution: {
@@ -4430,6 +4733,8 @@ export interface components {
             ref?: string | null;
             tasks?: string[] | null;
             reset?: string[] | null;
+            /** @description Ref of the rule whose unsuccessful run this repeats without changes. */
+            rule?: string | null;
         };
         ContextTask: {
             task_name?: string | null;
@@ -4980,6 +5285,21 @@ export interface components {
             /** @description Owner of a key in the user scope. */
             user?: string | null;
         };
+        /** @description A user whom roles will limit. */
+        LimitedUser: {
+            name: string;
+            /** @description Without a role, the user loses all access. */
+            roles: string[];
+            /**
+             * Format: uint
+             * @description Number of enabled API keys, which have the user's permissions.
+             */
+            api_keys: number;
+            /** @description Enabled rules that the user saved. They can use only the datastore keys and pools that the user may. */
+            rules: string[];
+            /** @description The user has unfinished executions, to which the same applies. */
+            has_unfinished_executions: boolean;
+        };
         ListedFile: {
             /** @description Relative to the pack. */
             path: string;
@@ -5351,6 +5671,17 @@ export interface components {
             /** @description Sorted by path, without compiled Python and the files of git. */
             files: components["schemas"]["ListedFile"][];
         };
+        /** @description A link with which a user's password can be set once. It can't be retrieved again. */
+        PasswordLink: {
+            /** @description Address of the web UI's page for it. */
+            url: string;
+            /** @description The part of `url` after `#`. */
+            token: string;
+            expires_at: string;
+        };
+        PasswordLinkOwner: {
+            name: string;
+        };
         PendingPurge: {
             kind: components["schemas"]["HistoryKind"];
             before: string;
@@ -5584,11 +5915,44 @@ export interface components {
             /** @description If absent, the teams stay as they are. */
             teams?: components["schemas"]["Team"][] | null;
         };
+        /** @description The effect of turning RBAC on. */
+        RbacPlan: {
+            /** @description Reasons why it can't be turned on now. */
+            obstacles: string[];
+            /** @description Nodes that need `allow_node_user`. */
+            nodes_without_action_user: string[];
+            /** @description The assignments that will be created. */
+            assignments: components["schemas"]["RoleAssignment"][];
+            /** @description Users who already have an administrator's role. */
+            administrators: string[];
+            /** @description The first 500 known users who lose full access, starting with those who have API keys, rules or executions. */
+            limited_users: components["schemas"]["LimitedUser"][];
+            /**
+             * Format: uint
+             * @description Number of further such users.
+             */
+            more_limited_users: number;
+            /** @description Other things that change. */
+            notes: string[];
+        };
         /** @description The effect that definitions would have. */
         RbacPreview: {
             changes: components["schemas"]["RbacChanges"];
             /** @description The caller would still be an administrator. */
             keeps_admin: boolean;
+        };
+        /** @description The state of RBAC on the node that answers. */
+        RbacStatus: {
+            enabled: boolean;
+            /** @description The value of `rbac.enable`, if the node sets it. It overrides the switch. */
+            configured?: boolean | null;
+            /** @description The user who turned the switch on. */
+            enabled_by?: string | null;
+            enabled_at?: string | null;
+            /** @description Nodes on which RBAC is off whatever the switch says. */
+            exempt_nodes: string[];
+            /** @description Absent if RBAC is on. */
+            plan?: components["schemas"]["RbacPlan"] | null;
         };
         ReEmittedTriggerInstance: {
             message: string;
@@ -5740,7 +6104,7 @@ export interface components {
             id: string;
             user: string;
             role: string;
-            /** @description `assignments/<file>.yaml`, `mappings/<file>.yaml`, or `API`. */
+            /** @description `assignments/<file>.yaml`, `mappings/<file>.yaml`, `manifest:<name>`, `direct`, or `API`. */
             source: string;
             /** @default  */
             description: string;
@@ -5801,6 +6165,11 @@ export interface components {
              * @default []
              */
             actions: components["schemas"]["NamePattern"][];
+            /**
+             * @description Actions whose events the route never reports.
+             * @default []
+             */
+            exclude_actions: components["schemas"]["NamePattern"][];
             /**
              * @description Minimum time between messages about a job that keeps failing.
              * @default 4h
@@ -6000,6 +6369,8 @@ export interface components {
              * @description Number of rules that the caller may not view; only if all rules were tried.
              */
             hidden?: number | null;
+            /** @description Why a tick couldn't start the action now; only for a submitted `rule` with a timer and without flow control. */
+            tick_failure?: components["schemas"]["TickFailure"] | null;
         };
         RuleTrigger: {
             /** @description Ref of the trigger type. */
@@ -6112,6 +6483,8 @@ export interface components {
             schedule: string;
             /** @description IANA name of the timer's time zone. */
             timezone: string;
+            /** @description Why the schedule may not mean what it says. */
+            warning?: string | null;
             /** @description Time of the next run; for a muted job, of the first one after the mute. */
             next_time?: string | null;
             /** @description The first run in each quarter of an hour of the next 24 hours, in seconds after `next_time`. */
@@ -6152,9 +6525,10 @@ export interface components {
         /**
          * @description State of a job, in the order of the list. An `unstable` job has succeeded, but failed at least two of its last ten
          *     runs. A `scheduled` one has no outcome that the caller can see, and one that has `ended` has no further run.
+         *     `never` means that no time matches its schedule.
          * @enum {string}
          */
-        ScheduleState: "failing" | "late" | "suspended" | "unstable" | "ok" | "scheduled" | "muted" | "ended" | "disabled";
+        ScheduleState: "failing" | "late" | "suspended" | "unstable" | "ok" | "scheduled" | "muted" | "ended" | "never" | "disabled";
         /** @description The outcome of a tick. */
         ScheduledRun: {
             /** @description Time at which it was due. */
@@ -6172,6 +6546,82 @@ export interface components {
          * @enum {string}
          */
         Scope: "st2kv.system" | "st2kv.user";
+        /** @description A script, with what it takes to run it as an action. */
+        ScriptAction: {
+            pack: string;
+            name: string;
+            /** @description Name that people see. By default, it is made from `name`. */
+            title?: string | null;
+            description?: string | null;
+            /** @description Text of the script. */
+            script: string;
+            /** @description Applies to a script that doesn't start with `#!`. By default, it is detected. */
+            language?: components["schemas"]["ScriptLanguage"] | null;
+            /** @default [] */
+            parameters: components["schemas"]["ScriptParameter"][];
+            /** @description Time after which the script is stopped, such as `30m`. The default is `1h`. */
+            timeout?: string | null;
+            /**
+             * @description Run the script as root.
+             * @default false
+             */
+            sudo: boolean;
+            /** @description Run the script over SSH instead of on the node. */
+            remote?: components["schemas"]["ScriptHosts"] | null;
+        };
+        ScriptFile: {
+            /** @description Relative to the pack. */
+            path: string;
+            content: string;
+        };
+        ScriptHosts: {
+            /**
+             * @description Each is `[USER@]HOST[:PORT]`. Without any, whoever runs the action names them.
+             * @default []
+             */
+            hosts: string[];
+            /** @description Setting of the pack that holds the private SSH key. By default, the node's own keys are used. */
+            key_setting?: string | null;
+        };
+        /** @enum {string} */
+        ScriptLanguage: "shell" | "python";
+        ScriptParameter: {
+            name: string;
+            /** @default string */
+            type: components["schemas"]["ScriptParameterType"];
+            /** @description How the script gets the value: `$VARIABLE`, `$1` or `--option`. The default is a variable with the name in upper case. */
+            passed_as?: string | null;
+            description?: string | null;
+            /**
+             * @description Has no effect on a boolean, or together with `default` or `setting`.
+             * @default false
+             */
+            required: boolean;
+            /** @description The default as text. Secrets and files can't have one. */
+            default?: string | null;
+            /**
+             * @description For a string: the permitted values.
+             * @default []
+             */
+            choices: string[];
+            /** @description For a secret: the setting of the pack that holds it. Nobody is then asked for the value. */
+            setting?: string | null;
+        };
+        /** @enum {string} */
+        ScriptParameterType: "string" | "integer" | "number" | "boolean" | "secret" | "file";
+        /** @description What saving a script as an action would write. */
+        ScriptPreview: {
+            /** @description Empty if there are errors. */
+            files: components["schemas"]["ScriptFile"][];
+            errors: components["schemas"]["ScriptProblem"][];
+            /** @description Likely mistakes, which don't prevent saving. */
+            warnings: components["schemas"]["ScriptProblem"][];
+        };
+        ScriptProblem: {
+            /** @description Path of the field, such as `timeout` or `parameters.0.name`. */
+            field: string;
+            message: string;
+        };
         /** @description One use of a secret reference. */
         SecretReferenceCheck: {
             pack: string;
@@ -6459,6 +6909,12 @@ export interface components {
             within?: string | null;
             missing_for?: string | null;
         };
+        /** @description Reason why the rule of a timer can't start its action. */
+        TickFailure: {
+            reason: string;
+            /** @description The action's parameter that is invalid or missing, if it is known. */
+            parameter?: string | null;
+        };
         /**
          * @description State of the run that a tick asks for.
          * @enum {string}
@@ -6741,18 +7197,26 @@ export interface components {
             /** @description Names the files in a plan or an installation. */
             source: string;
         };
-        /** @description A user who has logged in at least once, or has a role. */
+        /** @description A user who was added, has logged in at least once, or has a role. */
         User: {
             name: string;
             /** @description The user is a program that may request tokens for other users. */
             is_service: boolean;
-            /** @description The user was removed where passwords are checked, so no credential is valid. */
+            /** @description The user was disabled or removed, so no credential is valid. */
             is_locked_out: boolean;
             roles: string[];
             has_sessions: boolean;
             has_api_keys: boolean;
             /** @description Null if it isn't among the latest sign-ins. */
             last_sign_in: string | null;
+            /** @description Absent in the responses of releases before 0.4.0. */
+            account?: components["schemas"]["UserAccount"] | null;
+        };
+        UserAccount: {
+            source: components["schemas"]["UserSource"];
+            status: components["schemas"]["UserStatus"];
+            /** @description Null unless the user has a valid link to set a password. */
+            link_expires_at: string | null;
         };
         /** @description Properties of a user that StackStorm stores but offers no way to set. */
         UserFile: {
@@ -6790,6 +7254,16 @@ export interface components {
             signed_in_at: string;
             expires_at: string;
         };
+        /**
+         * @description Where a user is defined: in Squall's store, in the password file, or anywhere else, such as a directory service.
+         * @enum {string}
+         */
+        UserSource: "squall" | "password_file" | "other";
+        /**
+         * @description State of a user. One who is `invited` has yet to set a password.
+         * @enum {string}
+         */
+        UserStatus: "active" | "invited" | "disabled" | "removed";
         /** @description The reason why an execution makes no progress. */
         Wait: {
             /** @description Null if the execution is running or completed. */
@@ -7037,7 +7511,9 @@ export interface components {
 export type Action = components['schemas']['Action'];
 export type ActionAlias = components['schemas']['ActionAlias'];
 export type ActionParameters = components['schemas']['ActionParameters'];
+export type ActionShares = components['schemas']['ActionShares'];
 export type ActionSnapshot = components['schemas']['ActionSnapshot'];
+export type AddedUser = components['schemas']['AddedUser'];
 export type AliasExecution = components['schemas']['AliasExecution'];
 export type AliasExecutions = components['schemas']['AliasExecutions'];
 export type AliasHelp = components['schemas']['AliasHelp'];
@@ -7134,6 +7610,7 @@ export type InstanceStatus = components['schemas']['InstanceStatus'];
 export type Invocation = components['schemas']['Invocation'];
 export type KeyRotation = components['schemas']['KeyRotation'];
 export type KeyValuePair = components['schemas']['KeyValuePair'];
+export type LimitedUser = components['schemas']['LimitedUser'];
 export type ListedFile = components['schemas']['ListedFile'];
 export type LiveAction = components['schemas']['LiveAction'];
 export type LiveActionEvent = components['schemas']['LiveActionEvent'];
@@ -7170,6 +7647,8 @@ export type PackSetup = components['schemas']['PackSetup'];
 export type PackState = components['schemas']['PackState'];
 export type PackStates = components['schemas']['PackStates'];
 export type PackTree = components['schemas']['PackTree'];
+export type PasswordLink = components['schemas']['PasswordLink'];
+export type PasswordLinkOwner = components['schemas']['PasswordLinkOwner'];
 export type PendingPurge = components['schemas']['PendingPurge'];
 export type PermissionDecision = components['schemas']['PermissionDecision'];
 export type PermissionGrant = components['schemas']['PermissionGrant'];
@@ -7188,7 +7667,9 @@ export type PythonSettings = components['schemas']['PythonSettings'];
 export type Rate = components['schemas']['Rate'];
 export type RbacChanges = components['schemas']['RbacChanges'];
 export type RbacDefinitions = components['schemas']['RbacDefinitions'];
+export type RbacPlan = components['schemas']['RbacPlan'];
 export type RbacPreview = components['schemas']['RbacPreview'];
+export type RbacStatus = components['schemas']['RbacStatus'];
 export type ReEmittedTriggerInstance = components['schemas']['ReEmittedTriggerInstance'];
 export type RegisteredCounts = components['schemas']['RegisteredCounts'];
 export type RegisteredPacks = components['schemas']['RegisteredPacks'];
@@ -7227,6 +7708,14 @@ export type ScheduleStart = components['schemas']['ScheduleStart'];
 export type ScheduleState = components['schemas']['ScheduleState'];
 export type ScheduledRun = components['schemas']['ScheduledRun'];
 export type Scope = components['schemas']['Scope'];
+export type ScriptAction = components['schemas']['ScriptAction'];
+export type ScriptFile = components['schemas']['ScriptFile'];
+export type ScriptHosts = components['schemas']['ScriptHosts'];
+export type ScriptLanguage = components['schemas']['ScriptLanguage'];
+export type ScriptParameter = components['schemas']['ScriptParameter'];
+export type ScriptParameterType = components['schemas']['ScriptParameterType'];
+export type ScriptPreview = components['schemas']['ScriptPreview'];
+export type ScriptProblem = components['schemas']['ScriptProblem'];
 export type SecretReferenceCheck = components['schemas']['SecretReferenceCheck'];
 export type SecretReferenceChecks = components['schemas']['SecretReferenceChecks'];
 export type SecretsCursor = components['schemas']['SecretsCursor'];
@@ -7258,6 +7747,7 @@ export type TestFailure = components['schemas']['TestFailure'];
 export type TestResult = components['schemas']['TestResult'];
 export type TestStatus = components['schemas']['TestStatus'];
 export type Throttle = components['schemas']['Throttle'];
+export type TickFailure = components['schemas']['TickFailure'];
 export type TickOutcome = components['schemas']['TickOutcome'];
 export type Timer = components['schemas']['Timer'];
 export type Token = components['schemas']['Token'];
@@ -7286,9 +7776,12 @@ export type UpdatedPack = components['schemas']['UpdatedPack'];
 export type UpgradeReview = components['schemas']['UpgradeReview'];
 export type UploadedPack = components['schemas']['UploadedPack'];
 export type User = components['schemas']['User'];
+export type UserAccount = components['schemas']['UserAccount'];
 export type UserFile = components['schemas']['UserFile'];
 export type UserOverview = components['schemas']['UserOverview'];
 export type UserSession = components['schemas']['UserSession'];
+export type UserSource = components['schemas']['UserSource'];
+export type UserStatus = components['schemas']['UserStatus'];
 export type Wait = components['schemas']['Wait'];
 export type WaitReason = components['schemas']['WaitReason'];
 export type WebhookFormat = components['schemas']['WebhookFormat'];
@@ -7687,6 +8180,172 @@ export interface operations {
             };
         };
     };
+    post_actions_scripts: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    pack: string;
+                    name: string;
+                    /** @description Name that people see. By default, it is made from `name`. */
+                    title?: string | null;
+                    description?: string | null;
+                    /** @description Text of the script. */
+                    script: string;
+                    /**
+                     * @description Applies to a script that doesn't start with `#!`. By default, it is detected.
+                     * @enum {string|null}
+                     */
+                    language?: "shell" | "python" | null;
+                    /** @default [] */
+                    parameters?: {
+                        name: string;
+                        /**
+                         * @default string
+                         * @enum {string}
+                         */
+                        type?: "string" | "integer" | "number" | "boolean" | "secret" | "file";
+                        /** @description How the script gets the value: `$VARIABLE`, `$1` or `--option`. The default is a variable with the name in upper case. */
+                        passed_as?: string | null;
+                        description?: string | null;
+                        /**
+                         * @description Has no effect on a boolean, or together with `default` or `setting`.
+                         * @default false
+                         */
+                        required?: boolean;
+                        /** @description The default as text. Secrets and files can't have one. */
+                        default?: string | null;
+                        /**
+                         * @description For a string: the permitted values.
+                         * @default []
+                         */
+                        choices?: string[];
+                        /** @description For a secret: the setting of the pack that holds it. Nobody is then asked for the value. */
+                        setting?: string | null;
+                    }[];
+                    /** @description Time after which the script is stopped, such as `30m`. The default is `1h`. */
+                    timeout?: string | null;
+                    /**
+                     * @description Run the script as root.
+                     * @default false
+                     */
+                    sudo?: boolean;
+                    /** @description Run the script over SSH instead of on the node. */
+                    remote?: {
+                        /**
+                         * @description Each is `[USER@]HOST[:PORT]`. Without any, whoever runs the action names them.
+                         * @default []
+                         */
+                        hosts?: string[];
+                        /** @description Setting of the pack that holds the private SSH key. By default, the node's own keys are used. */
+                        key_setting?: string | null;
+                    } | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create an action from a script. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Action"];
+                };
+            };
+        };
+    };
+    post_actions_scripts_preview: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    pack: string;
+                    name: string;
+                    /** @description Name that people see. By default, it is made from `name`. */
+                    title?: string | null;
+                    description?: string | null;
+                    /** @description Text of the script. */
+                    script: string;
+                    /**
+                     * @description Applies to a script that doesn't start with `#!`. By default, it is detected.
+                     * @enum {string|null}
+                     */
+                    language?: "shell" | "python" | null;
+                    /** @default [] */
+                    parameters?: {
+                        name: string;
+                        /**
+                         * @default string
+                         * @enum {string}
+                         */
+                        type?: "string" | "integer" | "number" | "boolean" | "secret" | "file";
+                        /** @description How the script gets the value: `$VARIABLE`, `$1` or `--option`. The default is a variable with the name in upper case. */
+                        passed_as?: string | null;
+                        description?: string | null;
+                        /**
+                         * @description Has no effect on a boolean, or together with `default` or `setting`.
+                         * @default false
+                         */
+                        required?: boolean;
+                        /** @description The default as text. Secrets and files can't have one. */
+                        default?: string | null;
+                        /**
+                         * @description For a string: the permitted values.
+                         * @default []
+                         */
+                        choices?: string[];
+                        /** @description For a secret: the setting of the pack that holds it. Nobody is then asked for the value. */
+                        setting?: string | null;
+                    }[];
+                    /** @description Time after which the script is stopped, such as `30m`. The default is `1h`. */
+                    timeout?: string | null;
+                    /**
+                     * @description Run the script as root.
+                     * @default false
+                     */
+                    sudo?: boolean;
+                    /** @description Run the script over SSH instead of on the node. */
+                    remote?: {
+                        /**
+                         * @description Each is `[USER@]HOST[:PORT]`. Without any, whoever runs the action names them.
+                         * @default []
+                         */
+                        hosts?: string[];
+                        /** @description Setting of the pack that holds the private SSH key. By default, the node's own keys are used. */
+                        key_setting?: string | null;
+                    } | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Check a script, and return the files of its action without saving them. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScriptPreview"];
+                };
+            };
+        };
+    };
     get_actions_views_entry_point_ref: {
         parameters: {
             query?: never;
@@ -7970,6 +8629,115 @@ export interface operations {
         responses: {
             /** @description Clone an action. */
             201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Action"];
+                };
+            };
+        };
+    };
+    get_actions_ref_script: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the script and settings from which an action was created. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScriptAction"];
+                };
+            };
+        };
+    };
+    put_actions_ref_script: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    pack: string;
+                    name: string;
+                    /** @description Name that people see. By default, it is made from `name`. */
+                    title?: string | null;
+                    description?: string | null;
+                    /** @description Text of the script. */
+                    script: string;
+                    /**
+                     * @description Applies to a script that doesn't start with `#!`. By default, it is detected.
+                     * @enum {string|null}
+                     */
+                    language?: "shell" | "python" | null;
+                    /** @default [] */
+                    parameters?: {
+                        name: string;
+                        /**
+                         * @default string
+                         * @enum {string}
+                         */
+                        type?: "string" | "integer" | "number" | "boolean" | "secret" | "file";
+                        /** @description How the script gets the value: `$VARIABLE`, `$1` or `--option`. The default is a variable with the name in upper case. */
+                        passed_as?: string | null;
+                        description?: string | null;
+                        /**
+                         * @description Has no effect on a boolean, or together with `default` or `setting`.
+                         * @default false
+                         */
+                        required?: boolean;
+                        /** @description The default as text. Secrets and files can't have one. */
+                        default?: string | null;
+                        /**
+                         * @description For a string: the permitted values.
+                         * @default []
+                         */
+                        choices?: string[];
+                        /** @description For a secret: the setting of the pack that holds it. Nobody is then asked for the value. */
+                        setting?: string | null;
+                    }[];
+                    /** @description Time after which the script is stopped, such as `30m`. The default is `1h`. */
+                    timeout?: string | null;
+                    /**
+                     * @description Run the script as root.
+                     * @default false
+                     */
+                    sudo?: boolean;
+                    /** @description Run the script over SSH instead of on the node. */
+                    remote?: {
+                        /**
+                         * @description Each is `[USER@]HOST[:PORT]`. Without any, whoever runs the action names them.
+                         * @default []
+                         */
+                        hosts?: string[];
+                        /** @description Setting of the pack that holds the private SSH key. By default, the node's own keys are used. */
+                        key_setting?: string | null;
+                    } | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace the script and settings of an action. */
+            200: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -10592,6 +11360,11 @@ export interface operations {
                     /** @description Lower-case letters, digits and underscores. */
                     ref: string;
                     description?: string | null;
+                    /**
+                     * Format: uint8
+                     * @description The pack's edition; 1 by default.
+                     */
+                    edition?: number | null;
                 };
             };
         };
@@ -11953,6 +12726,36 @@ export interface operations {
             };
         };
     };
+    post_rbac_role_assignments: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    user: string;
+                    role: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Assign a role to a user. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RoleAssignment"];
+                };
+            };
+        };
+    };
     get_rbac_role_assignments_id: {
         parameters: {
             query?: never;
@@ -11972,6 +12775,26 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["RoleAssignment"];
                 };
+            };
+        };
+    };
+    delete_rbac_role_assignments_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Remove a direct role assignment. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
@@ -12016,6 +12839,134 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Role"];
+                };
+            };
+        };
+    };
+    get_rbac_shares_ref: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List who may run an action. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ActionShares"];
+                };
+            };
+        };
+    };
+    post_rbac_shares_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    user: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Let a user run an action and see its results. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ActionShares"];
+                };
+            };
+        };
+    };
+    delete_rbac_shares_ref_name: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Stop sharing an action with a user. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_rbac_switch: {
+        parameters: {
+            query?: {
+                /** @description The user who would stay an administrator; by default the caller. */
+                administrator?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the state of RBAC, or preview turning it on. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RbacStatus"];
+                };
+            };
+        };
+    };
+    put_rbac_switch: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Must be `true`. Only the configuration can turn RBAC off. */
+                    enabled: boolean;
+                    /** @description The user who stays an administrator; by default the caller. */
+                    administrator?: string | null;
+                    /** @description Let nodes that have no other user run actions and sensors as their own, who can read the node's secrets. */
+                    allow_node_user?: boolean | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Turn RBAC on for all nodes. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RbacStatus"];
                 };
             };
         };
@@ -14175,6 +15126,33 @@ export interface operations {
             };
         };
     };
+    put_user_password: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description A password or token. */
+                    current_password: string;
+                    /** @description At least 12 characters, and at most 72 bytes. */
+                    password: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Change the current user's password. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     get_users: {
         parameters: {
             query?: {
@@ -14196,6 +15174,109 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["User"][];
+                };
+            };
+        };
+    };
+    post_users: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Up to 64 lowercase letters, digits and `._@-`. No other identity may have or have had it. */
+                    name: string;
+                    /** @description Without it, the response has a link with which the person sets one. */
+                    password?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Add a user. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AddedUser"];
+                };
+            };
+        };
+    };
+    delete_users_name: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Remove a user. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_users_name_account: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a user's source and status. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UserAccount"];
+                };
+            };
+        };
+    };
+    put_users_name_account: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description `false` ends the user's sessions, and rejects the user's logins and API keys. */
+                    enabled: boolean;
+                };
+            };
+        };
+        responses: {
+            /** @description Disable or enable a user. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UserAccount"];
                 };
             };
         };
@@ -14236,6 +15317,58 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["PermissionDecision"][];
+                };
+            };
+        };
+    };
+    put_users_name_password: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description At least 12 characters, and at most 72 bytes. */
+                    password: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Set a user's password. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    post_users_name_password_link: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Create a single-use link that sets a user's password. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PasswordLink"];
                 };
             };
         };
@@ -14668,6 +15801,62 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Execution"];
+                };
+            };
+        };
+    };
+    post_auth_password_link_check: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description A password or token. */
+                    token: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Check a password link without using it up. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PasswordLinkOwner"];
+                };
+            };
+        };
+    };
+    post_auth_password_link_redeem: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description A password or token. */
+                    token: string;
+                    /** @description At least 12 characters, and at most 72 bytes. */
+                    password: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Set a password with a single-use link. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PasswordLinkOwner"];
                 };
             };
         };

@@ -44,6 +44,7 @@ export function JobTimes({ job }: { job: Schedule }): ReactNode {
           "No next run"
         )}
       </small>
+      {job.warning && <p className="job-warning">{job.warning}</p>}
     </>
   );
 }

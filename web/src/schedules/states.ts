@@ -12,6 +12,7 @@ export const STATES: Record<Schedule["state"], Label> = {
   scheduled: ["Scheduled", "stopped"],
   muted: ["Muted", "stopped"],
   ended: ["Ended", "stopped"],
+  never: ["Never due", "stopped"],
   disabled: ["Disabled", "stopped"],
 };
 

@@ -11,7 +11,7 @@ use store::Condition;
 
 use crate::api::pools;
 use crate::auth::authorization::{require_global, require_on};
-use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, Spec};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
@@ -39,13 +39,14 @@ impl Handler for ListSchedules {
 }
 
 impl Handler for RunSchedule {
-    const SPEC: Spec = Spec::requires(
+    const SPEC: Spec = Spec::new(
         "Run a scheduled job now. Also requires the permission to run its action.",
-        Permission::RuleMute,
+        RouteAccess::CheckedByHandler(Permission::RuleMute),
     );
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<ScheduleStart>> {
         let (rule, services) = (ctx.by_ref::<Rule>().await?.doc, ctx.services());
+        require_operator(&ctx, &rule)?;
         require_action(&ctx, &rule)?;
         let id = ctx.derived_id.unwrap_or_else(|| Id::fresh(services.now()));
         let teams = services.rbac.teams().await?;
@@ -69,17 +70,17 @@ fn show_all(ctx: &RequestContext, found: Vec<Job>, brakes: &Brakes, teams: &Team
 }
 
 fn show(ctx: &RequestContext, job: Job, times: ScheduleTimes, brake: Option<&Brake>, teams: &Teams) -> Schedule {
-    let Job { rule, record, .. } = job;
+    let Job { rule, record, timer } = job;
     let has_runs = shows_runs(ctx, &rule, teams);
     let mut health = record.as_ref().filter(|_| has_runs).map(jobs::health_of).unwrap_or_default();
     health.state = match brake {
         _ if !rule.enabled => ScheduleState::Disabled,
         Some(Brake::Suspended(_)) => ScheduleState::Suspended,
         Some(Brake::Muted(_)) => ScheduleState::Muted,
-        None if times.next_time.is_none() && health.cause.is_none() => ScheduleState::Ended,
+        None if times.next_time.is_none() && health.cause.is_none() => jobs::state_without_next_run(&timer),
         None => health.state,
     };
-    let target = Target { owner: Some(rule.user().to_owned()), ..Target::in_pack("rule", &rule.pack, &rule.name) };
+    let target = target_of(&rule);
     let may = |permission| require_on(&ctx.identity, permission, &target).is_ok();
     let may_mute = may(Permission::RuleMute);
     Schedule {
@@ -96,6 +97,24 @@ fn show(ctx: &RequestContext, job: Job, times: ScheduleTimes, brake: Option<&Bra
         times,
         health,
     }
+}
+
+fn target_of(rule: &Rule) -> Target {
+    Target { owner: Some(rule.user().to_owned()), ..Target::in_pack("rule", &rule.pack, &rule.name) }
+}
+
+/// Returns 403 unless the caller may decide when a rule fires. The name of that permission speaks only of muting.
+fn require_operator(ctx: &RequestContext, rule: &Rule) -> Result<()> {
+    ctx.require(Permission::RuleMute, target_of(rule)).map_err(|mut error| {
+        if error.permission.is_some() {
+            error.fault = format!(
+                "User \"{}\" isn't allowed to run the job \"{}\". Only its operators are: those of its team, and users \
+                 who may edit or mute its rule.",
+                ctx.identity.user, rule.reference
+            );
+        }
+        error
+    })
 }
 
 /// Returns 403 unless the caller may run a rule's action in the rule's pool.

@@ -147,12 +147,13 @@ impl Handler for ReEmitTriggerInstance {
             return Err(ApiError::forbidden("Administrator access required"));
         }
         ctx.note_permitted(Permission::TriggerAll);
-        let TriggerInstance { id, trigger, payload, .. } = ctx.by_id::<TriggerInstance>().await?.doc;
+        let TriggerInstance { id, trigger, payload, only_rule, .. } = ctx.by_id::<TriggerInstance>().await?.doc;
         let shows_secrets = ctx.shows_secrets(Self::query(&ctx)?);
         let mut payload = if payload.is_object() { payload } else { Object::new().into() };
         payload.insert("__context", Value::from_iter([("original_id", id.to_string())]));
         let event = NewTriggerInstance {
             trigger,
+            only_rule,
             payload: payload.clone(),
             occurrence_time: ctx.services().now(),
             id: ctx.derived_id,

@@ -110,6 +110,7 @@ async fn to_instances(ctx: &RequestContext, hook: &str, events: Vec<Event>) -> R
                 // The body may have any type, and the rest isn't up to the sender.
                 validate: false,
                 fence: None,
+                only_rule: None,
             });
         Ok(DeliveredEvent { record, instances: instances.collect() })
     };

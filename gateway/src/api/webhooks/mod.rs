@@ -167,6 +167,7 @@ async fn dispatch_named(ctx: &RequestContext, body: Json) -> Result<Response<Val
         trace_context: Some(trace_context(ctx, GENERIC_URL)),
         validate: true,
         fence: None,
+        only_rule: None,
     };
     match triggers::dispatch(ctx.services(), event).await {
         Ok(_) => Ok(Response::shared(&body).status(StatusCode::ACCEPTED)),

@@ -111,7 +111,7 @@ fn check_trigger_parameters(rule: &Metadata, trigger: &TriggerType, findings: &m
     let Some(parameters) = given.as_object() else { return };
     if let Err(error) = validate(&schema, &given) {
         report_violation(&error, &place, findings);
-    } else if let Err(error) = domain::triggers::check_timer(reference, parameters) {
+    } else if let Err(error) = model::trigger::timer::check(reference, parameters) {
         findings.error(Code::InvalidParameter, place, error.to_string());
     } else if let Some(warning) = model::trigger::timer::warning(reference, parameters) {
         findings.warning(Code::IgnoredValue, place, warning);

@@ -62,6 +62,12 @@ impl Feature {
     pub const NESTED_ALERTS: Self = Self { name: "The failure trigger for nested runs", since: 9 };
     pub const EXPECTATIONS: Self = Self { name: "The field expect of rules", since: 9 };
     pub const RULE_REPORTS: Self = Self { name: "The triggers core.st2.rule.failed and core.st2.rule.late", since: 9 };
+    pub const RBAC_SWITCH: Self = Self { name: "The RBAC switch", since: 9 };
+    pub const DIRECT_ASSIGNMENTS: Self = Self { name: "Shares and direct role assignments", since: 9 };
+    pub const SCRIPT_PARAMETERS: Self = Self { name: "Parameters with env, option or verbatim", since: 9 };
+    pub const ACCOUNTS: Self = Self { name: "User management", since: 9 };
     pub const REMINDERS: Self = Self { name: "Reminders of approvals", since: 9 };
     pub const LONG_CRONTAB_STEPS: Self = Self { name: "A crontab step that exceeds its range", since: 9 };
+    /// Older nodes can't parse such a timer.
+    pub const REVERSED_CRONTAB_RANGES: Self = Self { name: "A reversed range in a crontab line", since: 9 };
 }

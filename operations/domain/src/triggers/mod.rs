@@ -47,6 +47,8 @@ pub struct NewTriggerInstance {
     pub validate: bool,
     /// Fence of the duty under which the event is dispatched (timers).
     pub fence: Option<Fence>,
+    /// The only rule that receives the event.
+    pub only_rule: Option<Id>,
 }
 
 /// Stores a trigger instance and enqueues it for the rules engine. Returns `None` if an instance with this id exists.
@@ -101,7 +103,8 @@ pub(crate) async fn instance_of(services: &Services, event: NewTriggerInstance) 
     let id = event.id.unwrap_or_else(|| Id::fresh(services.now()));
     let payload = if event.payload.is_null() { Json::from(json!({})) } else { event.payload };
     let instance = pending_instance(services, id, &event.trigger, payload, event.occurrence_time, event.trace_context);
-    Ok(TriggerInstance { team: ownership::team_of_subject(services, &instance).await?, ..instance })
+    let team = ownership::team_of_subject(services, &instance).await?;
+    Ok(TriggerInstance { team, only_rule: event.only_rule, ..instance })
 }
 
 /// Creates an instance of a trigger that is known to exist. The caller stores it, and then enqueues it with
@@ -234,6 +237,9 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
         if line.as_str().is_some_and(model::trigger::timer::has_long_step) {
             services.require(Feature::LONG_CRONTAB_STEPS)?;
         }
+        if line.as_str().is_some_and(model::trigger::timer::has_reversed_range) {
+            services.require(Feature::REVERSED_CRONTAB_RANGES)?;
+        }
     }
     Ok(())
 }
@@ -245,20 +251,7 @@ pub fn check_parameter_values(trigger_type: &TriggerType, parameters: &Object) -
         validate(&schema, &Value::Object(parameters.clone()))
             .map_err(|error| DomainError::Invalid(error.to_string()))?;
     }
-    check_timer(&trigger_type.reference, parameters)
-}
-
-/// Checks the schedule of a timer; accepts other triggers. Separate cron fields may match no day, as in StackStorm.
-pub fn check_timer(type_ref: &str, parameters: &Object) -> Result<()> {
-    use model::trigger::timer::{self, CRONTAB, Schedule};
-    timer::check(type_ref, parameters).map_err(DomainError::invalid)?;
-    let epoch = Timestamp::default();
-    if let Some(line) = parameters.get(CRONTAB).filter(|line| line.is_string())
-        && Schedule::parse(type_ref, parameters, epoch).is_ok_and(|schedule| schedule.next_after(epoch).is_none())
-    {
-        return Err(DomainError::Invalid(format!("crontab {line} never fires: none of its months has that day")));
-    }
-    Ok(())
+    model::trigger::timer::check(&trigger_type.reference, parameters).map_err(DomainError::invalid)
 }
 
 /// Returns `true` if the lower-case name of a header suggests that its value is a credential.

@@ -108,6 +108,10 @@ impl Cron {
         }
     }
 
+    pub(super) fn never_fires(&self) -> bool {
+        local_at(0).and_then(|epoch| self.next_local(epoch)).is_none()
+    }
+
     /// Returns `true` if local times that occur twice fire only the first time.
     pub(super) const fn skips_repeated_times(&self) -> bool {
         !self.hour.has_star && !self.repeats_fixed_hours

@@ -28,19 +28,64 @@ pub(super) fn parse(line: &str, parameters: &Object, zone: Tz) -> Result<Cron, T
     let columns = split(line).ok_or_else(|| TimerError::CrontabFields(line.to_owned()))?;
     let [_, _, day, _, weekday] = &columns;
     reject_extensions(day, weekday)?;
-    let mut fields = Object::new();
-    for (kind, column) in COLUMNS.into_iter().zip(&columns) {
-        let shorten = |expression: &str| only_value(kind, expression).unwrap_or_else(|| expression.to_owned());
-        let text = Vec::from_iter(numbered(kind, column).split(',').map(shorten)).join(",");
-        if kind == WEEKDAY {
-            fields.insert("day_of_week".to_owned(), weekdays(&text).map_err(TimerError::Crontab)?.into());
-        } else {
-            fields.insert(kind.name.to_owned(), text.into());
-        }
+    let mut cron = Cron::parse(&Object::from_iter([("second".to_owned(), 0.into())]), zone)?;
+    let fields = [&mut cron.minute, &mut cron.hour, &mut cron.day, &mut cron.month, &mut cron.weekday];
+    for ((kind, column), field) in COLUMNS.into_iter().zip(&columns).zip(fields) {
+        *field = compile(kind, column).map_err(TimerError::Crontab)?;
     }
-    let mut cron = Cron::parse(&fields, zone).map_err(TimerError::Crontab)?;
     cron.matches_either_day = !day.starts_with('*') && !weekday.starts_with('*');
     Ok(cron)
+}
+
+fn compile(kind: CronField, column: &str) -> Result<Field, CronError> {
+    let column = numbered(kind, column);
+    let matching = column.split(',').filter(|part| !is_reversed(kind, part));
+    let parts = Vec::from_iter(matching.map(|part| only_value(kind, part).unwrap_or_else(|| part.to_owned())));
+    if parts.is_empty() {
+        Ok(Field::default())
+    } else if kind == WEEKDAY {
+        let [_, _, _, _, day_of_week, ..] = KINDS;
+        Field::parse(day_of_week, &weekdays(&parts.join(","))?)
+    } else {
+        Field::parse(kind, &parts.join(","))
+    }
+}
+
+/// Returns a warning about a reversed range, or about a date that doesn't exist. February 30 and 31 get none, because they
+/// are the usual way to write "never".
+pub(super) fn warning(line: &str) -> Option<String> {
+    let cron = parse(line, &Object::new(), Tz::UTC).ok()?;
+    let Some((kind, range)) = find_reversed(line) else {
+        let is_mistake = cron.never_fires() && cron.month.next(3).is_some();
+        return is_mistake.then(|| "The timer never fires, because none of its months has that day.".to_owned());
+    };
+    let effect = if cron.never_fires() { ", so the timer never fires" } else { "" };
+    let numbers = numbered(kind, &range);
+    let advice = match numbers.split_once('-').filter(|_| !range.contains('/')) {
+        Some((first, last)) => format!("write {first}-{},{}-{last}", kind.max, kind.min),
+        None => "list the values".to_owned(),
+    };
+    Some(format!("As in cron, the reversed range {range} matches no {}{effect}. To wrap around, {advice}.", kind.name))
+}
+
+/// Returns `true` if a line has a range such as `22-2`.
+pub fn has_reversed_range(line: &str) -> bool {
+    find_reversed(line).is_some()
+}
+
+fn find_reversed(line: &str) -> Option<(CronField, String)> {
+    COLUMNS.into_iter().zip(split(line)?).find_map(|(kind, column)| {
+        let range = column.split(',').find(|part| is_reversed(kind, &numbered(kind, part)))?;
+        Some((kind, range.to_owned()))
+    })
+}
+
+/// Returns `true` for a range that is valid but for the order of its ends. Debian's cron accepts it, and matches nothing.
+fn is_reversed(kind: CronField, expression: &str) -> bool {
+    let (range, step) = expression.split_once('/').unwrap_or((expression, "1"));
+    Field::parse(kind, expression) == Err(CronError::ReversedRange)
+        && range.split('-').all(|end| Field::parse(kind, end).is_ok())
+        && step.parse::<u32>().is_ok_and(|step| step > 0)
 }
 
 /// Returns `true` if a line has a step that exceeds its range, such as `*/60` for minutes.

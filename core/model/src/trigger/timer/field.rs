@@ -52,8 +52,8 @@ impl StepRange {
     }
 }
 
-/// A compiled field.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// A compiled field. The default matches nothing.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Field {
     spans: Vec<StepRange>,
     /// Positions and the last day occur only in the field for days.
@@ -87,7 +87,7 @@ impl Field {
 
     /// Compiles the comma-separated expressions of a field.
     pub(super) fn parse(kind: CronField, text: &str) -> Result<Self, CronError> {
-        let mut field = Self { spans: Vec::new(), positions: Vec::new(), last_day: false, has_star: false };
+        let mut field = Self::default();
         for expression in text.split(',') {
             field.add(kind, expression.trim())?;
         }

@@ -20,7 +20,7 @@ use serde_json::Value;
 
 pub use catch_up::CatchUp;
 pub use cron::Cron;
-pub use crontab::{CRONTAB, has_long_step};
+pub use crontab::{CRONTAB, has_long_step, has_reversed_range};
 pub use cursor::TimerCursor;
 pub use error::{CronError, TimerError};
 pub use zone::{from_parameters as zone_of, local as local_zone};
@@ -58,9 +58,12 @@ pub fn check(type_ref: &str, parameters: &Object) -> Result<(), TimerError> {
     Schedule::parse(type_ref, parameters, Timestamp::default()).map(drop)
 }
 
-/// Returns a warning about parameters that are valid, as in StackStorm, but don't mean what they say: a date with the
-/// name of a time zone, such as `CET`.
+/// Returns a warning about parameters that are valid, as in StackStorm or cron, but don't mean what they say: a date with
+/// the name of a time zone, such as `CET`, or a part of a crontab line that matches nothing.
 pub fn warning(type_ref: &str, parameters: &Object) -> Option<String> {
+    if type_ref == CRON {
+        return crontab::warning(parameters.get(CRONTAB)?.as_str()?);
+    }
     let date = parameters.get("date").and_then(Value::as_str).filter(|_| type_ref == DATE)?;
     date::zone_warning(date, zone::from_parameters(parameters).ok()?)
 }
@@ -100,6 +103,11 @@ impl Schedule {
             cron.repeats_fixed_hours = true;
         }
         self
+    }
+
+    /// Returns `true` if no time matches, neither in the past nor in the future, as with February 31.
+    pub fn never_fires(&self) -> bool {
+        matches!(self, Self::Cron(cron) if cron.never_fires())
     }
 
     /// Returns the first instant of the schedule after `after`, or `None` if there is none.

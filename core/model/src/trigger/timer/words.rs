@@ -38,6 +38,7 @@ impl Schedule {
                 every(seconds / length, unit)
             }
             Self::Date(at) => at.to_datetime().format("once, on %Y-%m-%d at %H:%M UTC").to_string(),
+            Self::Cron(cron) if cron.never_fires() => "never".to_owned(),
             Self::Cron(cron) => describe_cron(cron),
         }
     }
@@ -107,6 +108,8 @@ fn days(cron: &Cron) -> Option<String> {
         _ => format!("on {}", list(&weekdays, |weekday| format!("{}s", name(&WEEKDAYS, weekday)))),
     });
     match (of_month, of_week) {
+        (_, of_week) if cron.day == Field::default() => of_week,
+        (of_month, _) if cron.weekday == Field::default() => of_month,
         (Some(of_month), Some(of_week)) if cron.matches_either_day => Some(format!("{of_month} and {of_week}")),
         (Some(of_month), Some(of_week)) => Some(format!("{of_month}, but only {of_week}")),
         (of_month, of_week) => of_month.or(of_week).filter(|_| !cron.matches_either_day),

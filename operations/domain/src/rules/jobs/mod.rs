@@ -13,7 +13,7 @@ use store::{Condition, Query, StoreExt};
 
 pub use self::extra_tick::run_now;
 pub use self::health::health_of;
-pub use self::times::{active_from, times_of};
+pub use self::times::{active_from, state_without_next_run, times_of};
 use crate::{DomainError, Result, Services};
 
 const MAX_JOBS: usize = 20_000;

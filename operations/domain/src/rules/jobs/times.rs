@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use api::schedules::ScheduleTimes;
+use api::schedules::{ScheduleState, ScheduleTimes};
 use model::trigger::timer::{self, Schedule};
 use model::{Rule, Timestamp, Trigger};
 
@@ -18,6 +18,14 @@ pub fn active_from(rule: &Rule, brakes: &Brakes, now: Timestamp) -> Option<Times
     (rule.enabled && !brakes.suspensions.contains_key(&rule.id)).then(|| ends.max().unwrap_or(now))
 }
 
+/// Returns the state of a job whose timer has no next run.
+pub fn state_without_next_run(trigger: &Trigger) -> ScheduleState {
+    match Schedule::parse(&trigger.type_ref, &trigger.parameters, trigger.created_at) {
+        Ok(schedule) if !schedule.never_fires() => ScheduleState::Ended,
+        _ => ScheduleState::Never,
+    }
+}
+
 /// Returns the runs of a timer after `from`; none without it.
 pub fn times_of(trigger: &Trigger, from: Option<Timestamp>, now: Timestamp) -> ScheduleTimes {
     let schedule = Schedule::parse(&trigger.type_ref, &trigger.parameters, trigger.created_at);
@@ -31,6 +39,7 @@ pub fn times_of(trigger: &Trigger, from: Option<Timestamp>, now: Timestamp) -> S
     ScheduleTimes {
         schedule: schedule.as_ref().map_or_else(|error| format!("never: {error}"), Schedule::describe),
         timezone: timer::zone_of(&trigger.parameters).unwrap_or_else(|_| timer::local_zone()).name().to_owned(),
+        warning: timer::warning(&trigger.type_ref, &trigger.parameters),
         next_time,
         upcoming,
     }
