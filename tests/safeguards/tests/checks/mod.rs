@@ -7,6 +7,7 @@ mod cleanup;
 mod completion;
 mod coverage;
 mod holds;
+pub mod jobs;
 mod limits;
 pub mod rights;
 mod secrets;
@@ -55,6 +56,7 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
             teams::on_request(world, work)?;
             coverage::on_request(world, work)?;
             cleanup::on_request(world, work)?;
+            jobs::on_request(world, work)?;
             holds::on_request(world, work)?;
             start_policies::on_request(world, work)?;
             limits::on_request(world, work)
@@ -96,6 +98,7 @@ pub fn after_step(sim: &mut Simulation) -> Result<()> {
 pub fn at_end(sim: &Simulation) -> Result<()> {
     completion::at_end(sim)?;
     alarms::at_end(sim)?;
+    jobs::at_end(sim)?;
     teams::at_end(sim)?;
     waits::at_end(&sim.world)?;
     secrets::at_end(sim)

@@ -71,7 +71,7 @@ pub fn of_pack(pack: Pack, scenario: &Scenario, setup: &Setup) -> Vec<File> {
     files.extend(policies(&pack.to_string(), scenario, setup));
     let has_team = !setup.has(&Switch::TeamDeleted(pack));
     match pack {
-        Pack::Ops => files.extend(scenario.rule.iter().map(|generated| file("rules/alerts", rule(setup, generated)))),
+        Pack::Ops => files.extend(scenario.rule.iter().flat_map(|generated| rules(setup, generated))),
         Pack::Db if scenario.teams => files.extend([
             listening_rule("results", "core.st2.generic.actiontrigger", has_team),
             listening_rule("failures", FAILURE_TRIGGER, has_team),
@@ -215,6 +215,22 @@ pub fn policy(reference: &str, policy: &Policy) -> Value {
     };
     let (pack, name) = pack_and_name(reference);
     json!({"pack": pack, "name": name, "resource_ref": policy.action, "policy_type": kind, "parameters": parameters})
+}
+
+fn rules(setup: &Setup, generated: &Rule) -> Vec<File> {
+    let job = |reference: &str| {
+        let name = pack_and_name(reference).1;
+        let parameters = json!({"target": reference, "host": JOB_HOST, "token": SECRET});
+        let body = json!({
+            "name": name,
+            "enabled": !setup.has(&Switch::TeamDeleted(Pack::Ops)),
+            "trigger": {"type": "core.st2.CronTimer", "parameters": {"crontab": "0 0 31 2 *"}},
+            "action": {"ref": setup.name_of(&generated.action), "parameters": parameters},
+        });
+        file(&format!("rules/{name}"), body)
+    };
+    let jobs = [JOB, OTHER_JOB].into_iter().filter(|_| generated.jobs).map(job);
+    jobs.chain([file("rules/alerts", rule(setup, generated))]).collect()
 }
 
 fn rule(setup: &Setup, rule: &Rule) -> Value {

@@ -97,7 +97,7 @@ pub fn generate(seed: u64) -> Scenario {
         (15, Switch::PolicyDisabled(0)),
         (10, Switch::Internal),
     ];
-    Scenario {
+    let mut scenario = Scenario {
         teams: seed % 2 == 1,
         offers: dice.chance(80),
         pool: dice.chance(30),
@@ -109,7 +109,9 @@ pub fn generate(seed: u64) -> Scenario {
         policies,
         rule,
         steps,
-    }
+    };
+    dice.add_jobs(&mut scenario);
+    scenario
 }
 
 struct Dice {
@@ -351,6 +353,16 @@ impl Dice {
         policies
     }
 
+    /// Often gives a scenario that has a rule scheduled jobs, and steps that run them.
+    fn add_jobs(&mut self, scenario: &mut Scenario) {
+        let Some(rule) = scenario.rule.as_mut().filter(|_| self.chance(60)) else { return };
+        rule.jobs = true;
+        for _ in 0..3 {
+            let step = Step::RunJob { user: self.user(), muted: self.chance(20), re_emit: self.chance(30) };
+            scenario.steps.insert(self.below(scenario.steps.len()), step);
+        }
+    }
+
     fn rule(&mut self) -> Rule {
         use WhileRunning::*;
         Rule {
@@ -358,6 +370,7 @@ impl Dice {
             while_running: self.maybe(80, |d| d.one_of(&[Skip, Queue, Replace])),
             throttle: self.maybe(30, |d| d.one_of(&[Throttle::OnceWithin, Throttle::OnceAfter])),
             cancel_when: self.maybe(70, |d| d.one_of(&[CancelWhen::Status, CancelWhen::Resolution])),
+            jobs: false,
         }
     }
 }

@@ -38,6 +38,10 @@ pub const CALLBACK_NAME: &str = "back";
 /// Route of the approvals that policies ask for.
 pub const POLICY_ROUTE: &str = "policy";
 pub const RULE: &str = "ops.alerts";
+/// Two rules that share a timer, which is never due. Each passes its own ref as the target. Steps run only the first.
+pub const JOB: &str = "ops.nightly";
+pub const OTHER_JOB: &str = "ops.bystander";
+pub const JOB_HOST: &str = "web0";
 
 /// Length of all delays and windows.
 pub const DELAY_SECONDS: u64 = 4;
@@ -182,6 +186,9 @@ pub struct Rule {
     pub while_running: Option<WhileRunning>,
     pub throttle: Option<Throttle>,
     pub cancel_when: Option<CancelWhen>,
+    /// The pack also has [`JOB`] and [`OTHER_JOB`], with the same action.
+    #[serde(default)]
+    pub jobs: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]

@@ -95,6 +95,14 @@ pub enum Step {
     Unmute {
         user: User,
     },
+    /// Runs the scheduled job now.
+    RunJob {
+        user: User,
+        /// The job is muted during the step.
+        muted: bool,
+        /// An administrator then re-emits the tick.
+        re_emit: bool,
+    },
     /// Saves a workflow through the API, which makes the user its author.
     Save {
         user: User,

@@ -3,6 +3,7 @@
 mod content;
 mod control;
 mod events;
+mod jobs;
 mod progress;
 mod start;
 mod storage;
@@ -27,7 +28,11 @@ pub fn take(sim: &mut Simulation, step: &Step) -> Result<bool> {
     }
     let is_full = sim.world.executions.len() > MAX_EXECUTIONS;
     let has_acted = match *step {
-        Step::Run { .. } | Step::Rerun { .. } | Step::Notify(_) | Step::Bulk { .. } if is_full => false,
+        Step::Run { .. } | Step::Rerun { .. } | Step::RunJob { .. } | Step::Notify(_) | Step::Bulk { .. }
+            if is_full =>
+        {
+            false
+        }
         Step::Run { user, ref action, host, way } => start::run(sim, user, action, host, way)?,
         Step::Rerun { user, pick } => start::rerun(sim, user, pick)?,
         Step::RerunTask { user, pick, only_failed, edit, also } => {
@@ -47,6 +52,7 @@ pub fn take(sim: &mut Simulation, step: &Step) -> Result<bool> {
         Step::Notify(ref alerts) => events::notify(sim, alerts)?,
         Step::Mute { user, host, seconds } => events::mute(sim, user, host, seconds)?,
         Step::Unmute { user } => events::unmute(sim, user)?,
+        Step::RunJob { user, muted, re_emit } => jobs::run(sim, user, muted, re_emit)?,
         Step::Save { user, ref action } => content::save(sim, user, action)?,
         Step::Redefine => content::redefine(sim)?,
         Step::Block { ref action } => content::block(sim, action)?,

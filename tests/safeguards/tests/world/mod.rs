@@ -33,6 +33,8 @@ pub struct World<'a> {
     pub alerts: Vec<FiringAlert>,
     /// By host; `None` stands for all.
     pub mutes: BTreeMap<Option<String>, Mute>,
+    /// Number of ticks that the scheduled job has got while it wasn't muted.
+    pub job_ticks: usize,
     targets: u32,
 }
 
@@ -64,6 +66,7 @@ impl<'a> World<'a> {
             choices_known_from: START,
             alerts: Vec::new(),
             mutes: BTreeMap::new(),
+            job_ticks: 0,
             targets: 0,
         }
     }

@@ -151,6 +151,7 @@ impl World<'_> {
             ("ran in a chain", server.chain.is_present()),
             ("ran for an alias", root.context.action_alias.is_present()),
             ("ran for an author", root.author.is_some()),
+            ("ran for a scheduled job", root.belongs_to_job()),
             ("ran for an event", root.belongs_to_rule()),
             ("ran in a policy's retry", root.retry_count() > 0),
         ];

@@ -8,7 +8,7 @@ use model::{Execution, Id, Status, Timestamp};
 use serde_json::Value;
 
 use crate::node::Input;
-use crate::scenario::{APPROVE, POLICY_ROUTE, Pack, User};
+use crate::scenario::{APPROVE, JOB, POLICY_ROUTE, Pack, User};
 
 pub struct Work {
     /// As of its latest status.
@@ -141,6 +141,15 @@ impl Work {
 
     /// Returns `true` if the rule requested it, or it is a policy's retry of such an execution.
     pub fn belongs_to_rule(&self) -> bool {
+        self.is_automatic() && self.target != JOB
+    }
+
+    /// Likewise for the scheduled job.
+    pub fn belongs_to_job(&self) -> bool {
+        self.is_automatic() && self.target == JOB
+    }
+
+    fn is_automatic(&self) -> bool {
         self.parent.is_none() && matches!(self.requester, User::System | User::OpsTeam)
     }
 
