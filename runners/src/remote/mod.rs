@@ -30,7 +30,7 @@ use serde_json::Value;
 
 use crate::process::spawn::Environment;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
-use crate::shell::execute::{script_line, text, user_environment};
+use crate::shell::execute::{parameter_variables, script_line, text, user_environment};
 use command::{Command, Mentions};
 use fan_out::{on_hosts, stop_on_hosts};
 use host_task::HostTask;
@@ -54,6 +54,7 @@ impl Runner for RemoteShell {
         let (mut command, script) = self.command(run).await?;
         let (hosts, parameters) = (destinations(run).await?, &run.parameters.runner);
         user_environment(parameters, &mut command.environment)?;
+        command.environment.extend(parameter_variables(run, false)?);
         command.environment.extend(run.environment(false).await?);
         let timeout = Duration::from_secs(parameters.get("timeout").and_then(Value::as_u64).unwrap_or(TIMEOUT));
         let task =

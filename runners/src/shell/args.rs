@@ -1,6 +1,7 @@
-//! Arguments of a script, made from the action's parameters.
+//! Arguments and variables of a script, made from the action's parameters.
 
 use model::Object;
+use model::schema::{Passing, is_verbatim};
 pub use pycompat::shell::quote;
 use pycompat::{is_truthy, to_str};
 use serde_json::Value;
@@ -9,12 +10,29 @@ use serde_json::Value;
 pub fn script_arguments(schemas: &Object, parameters: &Object, kwarg_op: &str) -> String {
     let mut words = Vec::new();
     for (name, value) in parameters {
-        if position(schemas, name).is_none() {
-            words.extend(named(kwarg_op, name, value));
-        }
+        words.extend(match schemas.get(name).and_then(Passing::from_schema) {
+            None => named(&format!("{kwarg_op}{name}"), '=', value),
+            // `getopts` would take an equals sign for a part of the value.
+            Some(Passing::Option(option)) => named(option, if option.starts_with("--") { '=' } else { ' ' }, value),
+            Some(Passing::Variable(_) | Passing::Position(_)) => None,
+        });
     }
     words.extend(positional_texts(schemas, parameters).iter().map(|text| quote(text)));
     words.join(" ")
+}
+
+/// Returns the variables of the parameters that have `env`. One without a value is empty, so that it can't be inherited.
+pub fn script_variables(schemas: &Object, parameters: &Object) -> Object {
+    let variable = |(name, schema): (&String, &Value)| {
+        let Passing::Variable(variable) = Passing::from_schema(schema)? else { return None };
+        let text = match parameters.get(name) {
+            None | Some(Value::Null) => String::new(),
+            Some(Value::String(text)) => text.clone(),
+            Some(other) => other.to_string(),
+        };
+        Some((variable.to_owned(), Value::String(text)))
+    };
+    schemas.iter().filter_map(variable).collect()
 }
 
 fn position(schemas: &Object, name: &str) -> Option<i64> {
@@ -27,18 +45,21 @@ pub fn positional_texts(schemas: &Object, parameters: &Object) -> Vec<String> {
         parameters.iter().filter_map(|(name, value)| Some((position(schemas, name)?, name, value))).collect();
     positional.sort_by_key(|(at, ..)| *at);
     let text = |(_, name, value): (i64, &String, &Value)| {
+        if value.is_number() && schemas.get(name).is_some_and(is_verbatim) {
+            return to_str(value);
+        }
         let kind = schemas.get(name).and_then(|schema| schema.get("type")).and_then(Value::as_str);
         positional_text(kind, value)
     };
     positional.into_iter().map(text).collect()
 }
 
-fn named(kwarg_op: &str, name: &str, value: &Value) -> Option<String> {
+fn named(option: &str, separator: char, value: &Value) -> Option<String> {
     match value {
         Value::Null | Value::Bool(false) => None,
         Value::String(text) if text.is_empty() => None,
-        Value::Bool(true) => Some(quote(&format!("{kwarg_op}{name}"))),
-        value => Some(format!("{}={}", quote(&format!("{kwarg_op}{name}")), quote(&to_str(value)))),
+        Value::Bool(true) => Some(quote(option)),
+        value => Some(format!("{}{separator}{}", quote(option), quote(&to_str(value)))),
     }
 }
 

@@ -8,7 +8,7 @@ use model::Object;
 use serde_json::Value;
 use tokio::sync::watch;
 
-use super::args::{quote, script_arguments};
+use super::args::{quote, script_arguments, script_variables};
 use super::outcome;
 use crate::attempt_files::FileOwner;
 use crate::blocking_read;
@@ -19,6 +19,9 @@ use crate::runner::{Attempt, AttemptError, AttemptOutcome};
 /// Default of the parameter `timeout` in seconds, the same as in StackStorm.
 const DEFAULT_TIMEOUT: u64 = 60;
 
+/// Linux's `MAX_ARG_STRLEN`.
+const MAX_VARIABLE_BYTES: usize = 128 * 1024;
+
 const CWD_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Runs a command line with the runner parameters `cwd`, `env`, `sudo`, `sudo_password` and `timeout`.
@@ -28,13 +31,16 @@ pub async fn execute(run: &mut Attempt<'_>, command: &str, debug: bool) -> Resul
     let password = parameters.get("sudo_password").and_then(Value::as_str);
     let timeout = parameters.get("timeout").and_then(Value::as_u64).unwrap_or(DEFAULT_TIMEOUT);
     let of_team = run.team_user().await?.map(|user| run.host.users.for_team(user));
-    let users = of_team.as_ref().unwrap_or(&run.host.users);
+    let is_limited = sudo && run.host.options.limits_sudo_with_rbac && run.services.rbac.is_on();
+    let limited = of_team.or_else(|| is_limited.then(|| run.host.users.with_limited_sudo()));
+    let users = limited.as_ref().unwrap_or(&run.host.users);
     if !sudo {
         users.check()?;
     }
     let line = users.line(command, sudo, password);
     let mut given = Environment::new();
     user_environment(parameters, &mut given)?;
+    given.extend(parameter_variables(run, line.uses_sudo)?);
     let mut environment = run.host.environment.clone();
     users.add_variables(given, sudo, &mut environment);
     run.prepare_files(FileOwner::new(line.user.as_ref(), line.uses_sudo)).await?;
@@ -94,6 +100,25 @@ pub fn text<'a>(parameters: &'a Object, name: &str) -> Option<&'a str> {
 /// Adds the variables of the parameter `env`. Fails if a value is not a string, or a name is invalid.
 pub fn user_environment(parameters: &Object, environment: &mut Environment) -> Result<(), AttemptError> {
     let Some(Value::Object(given)) = parameters.get("env") else { return Ok(()) };
+    add_variables(given, environment)
+}
+
+/// Returns the variables of the action's own parameters. Fails if a value wouldn't reach the script.
+pub fn parameter_variables(run: &Attempt<'_>, passes_sudo: bool) -> Result<Environment, AttemptError> {
+    let mut variables = Environment::new();
+    add_variables(&script_variables(&run.action.parameters, &run.parameters.action), &mut variables)?;
+    for (name, value) in &variables {
+        if passes_sudo && value.starts_with("()") {
+            return Err(AttemptError(format!("The value of ${name} starts with \"()\", so sudo would drop it.")));
+        }
+        if name.len() + value.len() + "=\0".len() > MAX_VARIABLE_BYTES {
+            return Err(AttemptError(format!("The value of ${name} exceeds Linux's limit of 128 KiB. Use a file.")));
+        }
+    }
+    Ok(variables)
+}
+
+fn add_variables(given: &Object, environment: &mut Environment) -> Result<(), AttemptError> {
     for (name, value) in given {
         let Value::String(value) = value else {
             return Err(AttemptError(format!(

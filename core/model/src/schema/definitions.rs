@@ -141,7 +141,10 @@ pub static DEFINITION: LazyLock<Value> = LazyLock::new(|| {
     nested["properties"]["required"] = json!({"type": ["boolean", "array"]});
     nested["additionalProperties"] = Value::Bool(true);
     top["definitions"]["schema"] = nested;
-    // In nested schemas, these two are unknown attributes, and may have any value.
+    // In nested schemas, these are unknown attributes, and may have any value.
+    top["properties"]["env"] = json!({"type": "string", "pattern": "^[A-Za-z_][A-Za-z0-9_]*$"});
+    top["properties"]["option"] = json!({"type": "string", "pattern": "^--?[A-Za-z0-9][A-Za-z0-9_.-]*$"});
+    top["properties"]["verbatim"] = json!({"type": "boolean"});
     let name = json!({"type": "string", "minLength": 1});
     top["properties"]["format"] = json!({"enum": ["date", "date-time", "host", "textarea"]});
     top["properties"]["choices"] = json!({

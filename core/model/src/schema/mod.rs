@@ -14,6 +14,7 @@ mod error;
 mod formats;
 mod keywords;
 mod mask;
+mod passing;
 mod validator;
 
 use std::borrow::Cow;
@@ -29,6 +30,7 @@ pub use definitions::{DEFINITION, check_overrides, check_parameter_schemas, effe
 pub use error::{SchemaError, ViolationKind};
 pub use formats::check_formats;
 pub use mask::{MASK, item_schema, mask, property_schemas, restore};
+pub use passing::{Passing, is_verbatim};
 
 /// Checks `parameters` against `schemas` (name → schema) and returns them with defaults filled in. Optional parameters
 /// may be null; unknown names are rejected unless `allow_additional` is set.

@@ -4,6 +4,7 @@
 
 pub mod file_parameters;
 mod pack;
+mod passing;
 mod resources;
 mod routes;
 pub mod runner_names;

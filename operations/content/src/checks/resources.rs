@@ -83,6 +83,7 @@ pub fn action(
     }
     action.runner_type = runner_type;
     super::file_parameters::check(&action)?;
+    super::passing::check(&action)?;
     action.notify = notify(action.notify);
     Ok(action)
 }

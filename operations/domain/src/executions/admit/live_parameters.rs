@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use expr::params::{GivenParameters, LiveParameters, ParamError, needs_context, render_request, render_templates};
+use model::schema::is_verbatim;
 use model::{JsonMap, Object, OwnedPrincipal, Principal};
 use serde_json::Value;
 
@@ -115,6 +116,19 @@ pub(super) async fn live_parameters(
         request.untrusted = untrusted;
         live.values
     }))
+}
+
+/// Keeps a caller's text for `verbatim` parameters from being evaluated. In rules and tasks, templates are how authors
+/// pass values, and clients may send a default back.
+pub(super) fn mark_verbatim(plan: &Plan, request: &mut ExecutionRequest) {
+    if !matches!(request.origin, Origin::Api | Origin::Rerun { .. }) {
+        return;
+    }
+    for (name, value) in &request.parameters {
+        if plan.action.parameters.get(name).is_some_and(|schema| is_verbatim(schema) && schema["default"] != *value) {
+            request.untrusted.parameters.insert(name.clone());
+        }
+    }
 }
 
 fn given_in(request: &ExecutionRequest) -> GivenParameters<'_> {

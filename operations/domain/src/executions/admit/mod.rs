@@ -60,6 +60,7 @@ pub mod used_settings;
 
 use futures::future::BoxFuture;
 use model::Policy;
+use model::schema::{Passing, is_verbatim};
 use store::Batch;
 
 pub use self::admitted::{AdmittedExecution, submit};
@@ -133,6 +134,10 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
 pub fn require_support(services: &Services, action: &model::Action) -> Result<()> {
     if action.internal {
         services.require(Feature::INTERNAL_ACTIONS)?;
+    }
+    let is_new = |schema| is_verbatim(schema) || Passing::from_schema(schema).is_some_and(Passing::has_name);
+    if action.parameters.values().any(is_new) {
+        services.require(Feature::SCRIPT_PARAMETERS)?;
     }
     super::wait::choices::require_support(services, action)
 }

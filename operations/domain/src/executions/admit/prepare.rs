@@ -84,6 +84,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     if services.settings.evaluate_untrusted_text {
         request.untrusted = UntrustedText::default();
     }
+    super::live_parameters::mark_verbatim(&plan, &mut request);
     if request.action == NOTIFY_ACTION {
         services.require(Feature::ROUTES)?;
     }
