@@ -15,7 +15,7 @@ use super::findings::Findings;
 use super::known::{self, Known, PackInterface};
 use super::report::{Report, Severity};
 use super::source::{PackSource, Part};
-use super::{Environment, Run, actions, layout, workflows};
+use super::{Environment, Run, actions, layout, python, workflows};
 use crate::error::blocking;
 use crate::kind::Kind;
 use crate::pack_dir::{self, PackDir};
@@ -118,9 +118,9 @@ async fn check_whole(services: &Services, dir: PackDir, together: Vec<PackDir>) 
 }
 
 async fn check_files(services: &Services, pack: &str, mut files: BTreeSet<String>) -> Result<Report> {
-    let is_yaml = |file: &str| file.ends_with(".yaml") || file.ends_with(".yml");
-    if files.iter().any(|file| file.starts_with("actions/") && is_yaml(file) && Kind::of_file(file).is_none()) {
-        // A workflow is read through its action.
+    let is_checked = |file: &str| [".yaml", ".yml", ".py"].iter().any(|extension| file.ends_with(extension));
+    if files.iter().any(|file| file.starts_with("actions/") && is_checked(file) && Kind::of_file(file).is_none()) {
+        // A workflow or Python file is read through its action.
         for action in services.store.find_all::<Action>(&Query::eq("pack", pack)).await? {
             if files.contains(&format!("actions/{}", action.entry_point)) {
                 files.insert(action.doc.metadata_file);
@@ -142,6 +142,7 @@ async fn check_part(services: &Services, pack: &str, part: Part) -> Result<Repor
         let mut findings = Findings::default();
         let mut source = PackSource::read_part(dir, part, &known.runners, &mut findings);
         source.metadata.iter().for_each(|file| layout::check_entry_point(file, &source, &[], &mut findings));
+        python::check_action_classes(&source, &mut findings);
         let workflows = workflows::read(&mut source, &mut findings);
         Ok(Run { source, workflows, python_files: Vec::new(), known, findings })
     };

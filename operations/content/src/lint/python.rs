@@ -21,6 +21,8 @@ use super::report::{Code, Severity};
 use super::source::PackSource;
 use super::{code, layout, templates};
 use crate::checks::suggest;
+use crate::error::{InstallError, blocking};
+use crate::revisions::draft::Draft;
 
 const COMPILE_TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_PROCESSES: usize = 4;
@@ -85,25 +87,35 @@ pub fn check_names(source: &PackSource, files: &[PythonFile], findings: &mut Fin
 }
 
 /// Reports a plain script under `python-script`. It is a warning, because only running a file shows what it defines.
-fn check_action_classes(source: &PackSource, findings: &mut Findings) {
-    /// A class statement, the result of a call under the name of a class, or code that can make or adopt a class.
+pub fn check_action_classes(source: &PackSource, findings: &mut Findings) {
+    /// The result of a call under the name of a class, or code that can make or adopt a class.
     static CLASS_SOURCE: LazyLock<Regex> = LazyLock::new(|| {
         code::pattern(concat!(
-            r"(?m)^\x{feff}?\s*class\s|^[A-Z]+[a-z][[:word:]]* *= *[[:word:].]+\(",
+            r"(?m)^[A-Z]+[a-z][[:word:]]* *= *[[:word:].]+\(",
             r#"|__module__|new_class|globals\(|exec\(|type\(\s*['"]"#
         ))
     });
     for action in source.of_kind(FileKind::Action).filter(|action| layout::runner(action) == "python-script") {
         let Some(text) = layout::entry_point(action).and_then(|file| source.files.text(&file).ok()) else { continue };
-        if !CLASS_SOURCE.is_match(&text) {
+        if !may_have_run_method(&text) && !CLASS_SOURCE.is_match(&text) {
             let message = format!(
-                "{} defines no class, but python-script needs one with a run method. To run a plain script, set \
+                "{} defines no class with a run method, which python-script needs. To run a plain script, set \
                  \"runner_type: local-shell-script\".",
                 action.text("/entry_point")
             );
             findings.warning(Code::MissingClass, action.place.at("runner_type"), message);
         }
     }
+}
+
+/// Returns `true` if a class statement may define or inherit `run`. Plain scripts have classes too, for errors and data.
+fn may_have_run_method(text: &str) -> bool {
+    static CLASS: LazyLock<Regex> = LazyLock::new(|| code::pattern(r"(?m)^\x{feff}?\s*class\s+\w*([^:]*)"));
+    static PLAIN_BASE: LazyLock<Regex> =
+        LazyLock::new(|| code::pattern(r"^(?:\((?:object|[\w.]*(?:Exception|Error|Enum|NamedTuple|TypedDict))?\))?$"));
+    static RUN: LazyLock<Regex> = LazyLock::new(|| code::pattern(r"[ \t]def\s+run\b|\brun\s*=|setattr"));
+    let has_run = RUN.is_match(text);
+    CLASS.captures_iter(text).any(|class| has_run || !PLAIN_BASE.is_match(class[1].trim()))
 }
 
 fn check_config_keys(text: &str, place: &Place, pack: &str, declared: &[String], findings: &mut Findings) {
@@ -143,6 +155,20 @@ pub async fn check_syntax(python: &Path, files: &[PythonFile], findings: &mut Fi
             }
         }
     }
+}
+
+/// Returns the line and the description of a script's syntax error.
+pub async fn python_syntax_error(python: &Path, script: String) -> crate::error::Result<Option<(usize, String)>> {
+    let write = move || -> io::Result<_> {
+        let directory = Draft::new_in(&std::env::temp_dir())?;
+        let path = directory.path().join("script.py");
+        ::files::create(&path, script.as_bytes(), 0o600)?;
+        Ok((directory, path))
+    };
+    let (_directory, path) = blocking(move || write().map_err(InstallError::disk("can't write the script"))).await?;
+    let file = PythonFile { place: Place::file("script.py"), path, severity: Severity::Warning };
+    let errors = compile(python, &[file]).await.map_err(InstallError::disk("can't run Python"))?;
+    Ok(errors.into_iter().next().map(|error| (error.line, error.message)))
 }
 
 async fn compile(python: &Path, files: &[PythonFile]) -> io::Result<Vec<CompileError>> {
