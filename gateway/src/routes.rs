@@ -94,10 +94,12 @@ mod tests {
                             rule_enforcement runner_type sensor_type timer trace trigger webhook stream";
 
     /// Routes that need no login.
-    const OPEN: [&str; 11] = [
+    const OPEN: [&str; 13] = [
         "GET /session",
         "POST /session",
         "POST /tokens",
+        "POST /password_link/check",
+        "POST /password_link/redeem",
         "GET /sso",
         "GET /sso/request",
         "GET /sso/callback",
@@ -109,11 +111,13 @@ mod tests {
     ];
 
     /// Routes that need a login, but no permission, or only concern the caller's own data.
-    const LOGIN: [&str; 24] = [
+    const LOGIN: [&str; 26] = [
         "DELETE /tokens/{token}",
         "DELETE /users/{name}/tokens",
         "GET /users/{name}/sessions",
         "DELETE /users/{name}/sessions/{id}",
+        "GET /users/{name}/account",
+        "PUT /user/password",
         "PUT /session",
         "DELETE /session",
         "POST /workflows/inspect",
@@ -158,12 +162,12 @@ mod tests {
 
     #[test]
     fn routes_for_people_exist() {
-        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 16);
+        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 27);
         assert_eq!(ROUTES.iter().filter(|route| is_webhook(route)).count(), 1);
         let sign_ins = ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::SignIn);
         assert_eq!(sign_ins.count(), 3);
         let reads =
             ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::Read && route.method != Method::GET);
-        assert_eq!(reads.count(), 15);
+        assert_eq!(reads.count(), 17);
     }
 }

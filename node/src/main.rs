@@ -19,6 +19,7 @@ mod membership;
 mod mounted;
 mod node_report;
 mod node_state;
+mod pack_add;
 mod pack_new;
 mod pack_test;
 mod pack_validate;
@@ -26,6 +27,7 @@ mod pack_watch;
 mod pools;
 mod public_names;
 mod rbac;
+mod rbac_switch;
 mod rbac_warnings;
 mod roles;
 mod rule_test;
@@ -86,6 +88,7 @@ fn start(arguments: Arguments) -> Result<()> {
         Command::Cluster(command) => block_on(cluster::run(command)),
         Command::Rbac(command) => block_on(rbac::run(command)),
         Command::Pack(PackCommand::New(new)) => pack_new::run(&new),
+        Command::Pack(PackCommand::Add(add)) => block_on(pack_add::run(add)),
         Command::Pack(PackCommand::Test(test)) => pack_test::run(&test),
         Command::Pack(PackCommand::Validate(validate)) => block_on(pack_validate::run(validate)),
         Command::Pack(PackCommand::ValidateConfig { schema, config }) => pack_validate::check_config(&schema, &config),

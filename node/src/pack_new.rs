@@ -45,8 +45,7 @@ pub fn run(arguments: &PackNewArguments) -> Result<()> {
     let shown = directory.display().to_string();
     let is_empty = is_empty(directory).with_context(|| format!("can't create a pack in {shown}"))?;
     ensure!(is_empty, "{shown} already exists and is not empty");
-    let user = || std::env::var("USER").ok().filter(|user| !user.is_empty());
-    let author = arguments.author.clone().or_else(user).unwrap_or_else(|| "unknown".to_owned());
+    let author = arguments.author.clone().unwrap_or_else(default_author);
     let (created, enter) = (format!("Created the pack {name} in {shown}."), pycompat::shell::quote(&shown));
     if let Some(file) = &arguments.crontab.from_crontab {
         let pack = crontab_import::import(file, &name, &author, &arguments.crontab)?;
@@ -62,6 +61,10 @@ pub fn run(arguments: &PackNewArguments) -> Result<()> {
         "{created} Next steps:\n\n  cd {enter}\n  squall pack validate .\n  squall pack test -x .\n  \
          st2 pack install .\n  st2 run {name}.welcome name=Ana"
     ))
+}
+
+pub fn default_author() -> String {
+    std::env::var("USER").ok().filter(|user| !user.is_empty()).unwrap_or_else(|| "unknown".to_owned())
 }
 
 /// Writes texts to their paths in the pack, and adds the schemas for editors.

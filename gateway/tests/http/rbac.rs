@@ -98,6 +98,7 @@ fn webhook(url: &str) -> Value {
 pub fn body(pattern: &str) -> Value {
     match pattern {
         "/actions" => json!({"name": "new", "pack": "acme", "runner_type": "noop", "entry_point": ""}),
+        "/actions/scripts" | "/actions/scripts/preview" => json!({"pack": "acme", "name": "new", "script": "id"}),
         "/actions/{ref}/clone" => json!({"dest_pack": "acme", "dest_action": "copy"}),
         "/rules" => rule("acme", "acme.noop", webhook("x")),
         "/rulemutes" => json!({"pack": "acme", "duration": "1h", "reason": "x"}),

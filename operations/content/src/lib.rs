@@ -4,7 +4,7 @@
 //!
 //! 1. Files: [`pack_dir`] finds packs, and [`revisions`] keeps the installed ones on this node's disk.
 //! 2. Checks: [`checks`] converts untrusted objects to resources, [`lint`] finds the mistakes in a pack, and
-//!    [`file_schemas`] describes its files for editors.
+//!    [`file_schemas`] describes its files for editors. [`script_actions`] writes the files of a script's action.
 //! 3. [`registration`] makes the resources in the store match the files.
 //! 4. [`install`] changes the files on every node.
 //! 5. [`apply`] brings packs, their settings and roles to the state that a manifest describes.
@@ -24,6 +24,7 @@ pub mod pack_dir;
 mod read;
 pub mod registration;
 pub mod revisions;
+pub mod script_actions;
 pub mod system_user;
 pub mod upgrade_review;
 

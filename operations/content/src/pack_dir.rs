@@ -34,6 +34,15 @@ pub fn is_pack_ref(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')
 }
 
+/// Returns the text of a new pack's `pack.yaml`.
+pub fn new_manifest(name: &str, description: &str, author: &str, edition: Option<u8>) -> String {
+    let mut manifest = serde_json::json!({"ref": name, "name": name, "description": description, "version": "0.1.0", "author": author});
+    if let Some(edition) = edition {
+        manifest["edition"] = edition.into();
+    }
+    pycompat::yaml::dump(&manifest)
+}
+
 pub fn config_file(base_path: &Path, pack: &str) -> PathBuf {
     base_path.join("configs").join(format!("{pack}.yaml"))
 }

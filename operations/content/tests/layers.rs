@@ -11,7 +11,7 @@ const LAYERS: &[&[&str]] = &[
     &["revisions"],
     &["checks"],
     &["file_schemas", "lint", "mentions"],
-    &["registration"],
+    &["registration", "script_actions"],
     &["install", "upgrade_review"],
     &["apply"],
     &["lib"],

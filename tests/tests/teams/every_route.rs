@@ -21,6 +21,9 @@ const OPEN: &[&str] = &[
     "DELETE /session",
     "POST /tokens/validate",
     "POST /user/may",
+    "PUT /user/password",
+    "POST /password_link/check",
+    "POST /password_link/redeem",
     "POST /packs/uploads",
     "POST /packs/index/search",
     "POST /workflows/inspect",
@@ -125,6 +128,7 @@ fn body(path: &str, execution: &str) -> Value {
         "/policies" => copy("policies/run.yaml"),
         "/rules" => copy("rules/run.yaml"),
         "/webhooksettings" => copy("webhooks/run.yaml"),
+        "/actions/scripts" | "/actions/scripts/preview" => json!({"pack": "zebra", "name": "new", "script": "id"}),
         "/actions/{ref}/clone" => json!({"dest_pack": "db", "dest_action": "copy"}),
         "/actionalias/match" => json!({"command": "run zebra"}),
         "/aliasexecution" => {

@@ -44,6 +44,10 @@ pub struct NewPack {
     pub reference: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
+    /// The pack's edition; 1 by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 2))]
+    pub edition: Option<u8>,
 }
 
 /// Refs of the resources outside a pack that would fail without it.

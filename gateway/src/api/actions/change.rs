@@ -25,7 +25,7 @@ use crate::api::packs::files;
 use crate::api::{pools, refuse_duplicate, refuse_system_pack};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 
-async fn parse(
+pub(super) async fn parse(
     ctx: &RequestContext,
     definition: ActionDefinition,
     default_pack: &str,
@@ -95,7 +95,7 @@ async fn announce_files(ctx: &RequestContext, action: &Action, files: &[FileChan
     }
     let root = files::directory(ctx, &action.pack).await?.unwrap_or_default();
     let hostname = tokio::fs::read_to_string("/proc/sys/kernel/hostname").await.unwrap_or_default();
-    for file in files {
+    for file in files.iter().filter(|file| file.content.is_some()) {
         let (reference, path) = (&action.reference, root.join(&file.path).display().to_string());
         let event = NewTriggerInstance {
             trigger: "core.st2.action.file_written".to_owned(),
@@ -111,22 +111,58 @@ async fn announce_files(ctx: &RequestContext, action: &Action, files: &[FileChan
     Ok(())
 }
 
+/// Stores a new action together with its files, with the caller's rights.
+pub(super) async fn create(ctx: &RequestContext, action: &Action, files: &[FileChange]) -> Result<()> {
+    ctx.require(Permission::ActionCreate, Target::in_pack("action", &action.pack, &action.name))?;
+    pools::require_use(ctx, action.pool.as_deref())?;
+    refuse_duplicate::<Action>(ctx, action.id, &action.reference, &action.uid).await?;
+    require_files(ctx, action, files).await?;
+    SavedContent::from_action(action).record_author(ctx.services(), &ctx.identity.user).await?;
+    let mut batch = Batch::new();
+    batch.insert(action);
+    changes::commit(ctx, &action.pack, files, batch).await?;
+    ctx.publish_change::<Action>(action.id);
+    announce_files(ctx, action, files).await?;
+    tracing::info!(action = action.reference, user = ctx.identity.user, "action created");
+    Ok(())
+}
+
+/// Like [`create`], in place of an action that the caller may modify.
+pub(super) async fn replace(
+    ctx: &RequestContext,
+    old: &Versioned<Action>,
+    action: Action,
+    files: &[FileChange],
+) -> Result<Versioned<Action>> {
+    // The route's permission covers the stored action; its new name needs the permission as well.
+    ctx.require(Permission::ActionModify, Target::in_pack("action", &action.pack, &action.name))?;
+    pools::require_use(ctx, action.pool.as_deref().filter(|_| action.pool != old.pool))?;
+    let action = Action { id: old.id, ..action };
+    refuse_duplicate::<Action>(ctx, action.id, &action.reference, &action.uid).await?;
+    require_files(ctx, &action, files).await?;
+    let work = SavedContent::from_action(&action);
+    // A user who only enables an action or describes it doesn't become its author.
+    if work != SavedContent::from_action(old) || !files.is_empty() {
+        work.record_author(ctx.services(), &ctx.identity.user).await?;
+    }
+    former_secrets::keep::<Action>(ctx.services(), old.id).await?;
+    let mut action = Versioned { rev: old.rev, doc: action };
+    let mut batch = Batch::new();
+    batch.update(&action);
+    changes::commit(ctx, &action.pack, files, batch).await?;
+    action.rev += 1;
+    ctx.publish_change::<Action>(action.id);
+    announce_files(ctx, &action, files).await?;
+    tracing::info!(action = action.reference, user = ctx.identity.user, "action changed");
+    Ok(action)
+}
+
 impl Handler for CreateAction {
     const SPEC: Spec = Spec::new("Create an action.", RouteAccess::CheckedByHandler(Permission::ActionCreate));
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Action>> {
         let (action, files) = parse(&ctx, Self::body(&ctx)?, "default").await?;
-        ctx.require(Permission::ActionCreate, Target::in_pack("action", &action.pack, &action.name))?;
-        pools::require_use(&ctx, action.pool.as_deref())?;
-        refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
-        require_files(&ctx, &action, &files).await?;
-        SavedContent::from_action(&action).record_author(ctx.services(), &ctx.identity.user).await?;
-        let mut batch = Batch::new();
-        batch.insert(&action);
-        changes::commit(&ctx, &action.pack, &files, batch).await?;
-        ctx.publish_change::<Action>(action.id);
-        announce_files(&ctx, &action, &files).await?;
-        tracing::info!(action = action.reference, user = ctx.identity.user, "action created");
+        create(&ctx, &action, &files).await?;
         let response = Response::created(&action)?;
         Ok(with_warnings(response, &ctx, FileKind::Action, &action.pack).await)
     }
@@ -139,26 +175,7 @@ impl Handler for UpdateAction {
         let old = ctx.check_preconditions(ctx.by_ref::<Action>().await?)?;
         refuse_system_pack(&old.pack)?;
         let (action, files) = parse(&ctx, Self::body(&ctx)?, &old.pack).await?;
-        // The route's permission covers the stored action; its new name needs the permission as well.
-        ctx.require(Permission::ActionModify, Target::in_pack("action", &action.pack, &action.name))?;
-        pools::require_use(&ctx, action.pool.as_deref().filter(|_| action.pool != old.pool))?;
-        let action = Action { id: old.id, ..action };
-        refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
-        require_files(&ctx, &action, &files).await?;
-        let work = SavedContent::from_action(&action);
-        // A user who only enables an action or describes it doesn't become its author.
-        if work != SavedContent::from_action(&old) || !files.is_empty() {
-            work.record_author(ctx.services(), &ctx.identity.user).await?;
-        }
-        former_secrets::keep::<Action>(ctx.services(), old.id).await?;
-        let mut action = Versioned { rev: old.rev, doc: action };
-        let mut batch = Batch::new();
-        batch.update(&action);
-        changes::commit(&ctx, &action.pack, &files, batch).await?;
-        action.rev += 1;
-        ctx.publish_change::<Action>(action.id);
-        announce_files(&ctx, &action, &files).await?;
-        tracing::info!(action = action.reference, user = ctx.identity.user, "action changed");
+        let action = replace(&ctx, &old, action, &files).await?;
         let mut warnings = if action.reference == old.reference { Vec::new() } else { end_waiting(&ctx, &old).await? };
         warnings.extend(findings(&ctx, FileKind::Action, &action.pack).await);
         Ok(with_findings(Response::versioned(&action.doc, &action)?, warnings))

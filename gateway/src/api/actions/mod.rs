@@ -4,12 +4,14 @@ mod change;
 mod choices;
 mod clone;
 mod ownership;
+mod scripts;
 
 use api::Raw;
 use api::actions::{
     Action, ActionParameters, CloneAction, CreateAction, DeleteAction, GetAction, GetActionEntryPoint,
     GetActionOverview, GetActionParameters, GetChoices, ListActionOverviews, ListActions, UpdateAction,
 };
+use api::script_actions::{CreateScriptAction, GetScriptAction, PreviewScriptAction, UpdateScriptAction};
 use auth::Permission;
 use model::Versioned;
 use store::Order;
@@ -34,6 +36,10 @@ pub fn routes() -> Vec<Route> {
         UpdateAction,
         DeleteAction,
         CloneAction,
+        PreviewScriptAction,
+        CreateScriptAction,
+        GetScriptAction,
+        UpdateScriptAction,
     ]
 }
 

@@ -5,17 +5,14 @@ use auth::{Permission, Target};
 use content::InstallRequest;
 use content::install::installer;
 use content::install::source::uploads;
-use content::pack_dir::is_pack_ref;
+use content::pack_dir::{is_pack_ref, new_manifest};
 use content::revisions::bundle::{Entry, Tree};
 use http::StatusCode;
 use model::Pack;
-use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
 use super::{files, plan};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
-
-const FIRST_VERSION: &str = "0.1.0";
 
 impl Handler for CreatePack {
     const SPEC: Spec = Spec::new("Create an empty pack.", RouteAccess::CheckedByHandler(Permission::PackInstall));
@@ -33,9 +30,7 @@ impl Handler for CreatePack {
             return Err(ApiError::new(StatusCode::CONFLICT, format!("Pack \"{name}\" already exists.")).field("ref"));
         }
         let description = body.description.as_ref().filter(|text| !text.is_empty()).unwrap_or(name);
-        let manifest =
-            json!({"ref": name, "name": name, "description": description, "version": FIRST_VERSION, "author": user});
-        let manifest = pycompat::yaml::dump(&manifest);
+        let manifest = new_manifest(name, description, user, body.edition);
         let mut tree = Tree::default();
         tree.insert("pack.yaml", Entry::File(manifest.as_bytes()))?;
         let source = uploads::store(ctx.services(), tree.to_bundle()?, None).await?;

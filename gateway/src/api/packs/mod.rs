@@ -12,7 +12,7 @@ mod nodes;
 mod plan;
 pub mod revisions;
 mod transfer;
-mod update;
+pub mod update;
 mod views;
 
 use api::packs::{

@@ -68,6 +68,15 @@ impl Handler for UpdatePackFiles {
     }
 }
 
+/// Changes files and registers them, as a step of another request. The caller has checked the permission.
+pub async fn change_files(ctx: &RequestContext, pack: &str, changes: &[FileChange]) -> Result<RegistrationCounts> {
+    let options = RegisterOptions::default();
+    match edit::begin(ctx.services(), pack).await? {
+        Some(draft) => Box::pin(change_revision(ctx, pack, draft, None, changes, options, &mut Vec::new())).await,
+        None => Box::pin(change_in_place(ctx, pack, changes, &options)).await,
+    }
+}
+
 /// Activates a new revision: the current one, or else `former`, with the changes.
 async fn change_revision(
     ctx: &RequestContext,
