@@ -1,6 +1,7 @@
 import { createRootRoute, createRoute, createRouter, lazyRouteComponent } from "@tanstack/react-router";
 import { ActionPage } from "./actions/ActionPage.tsx";
 import { ActionsPage } from "./actions/ActionsPage.tsx";
+import { parseActionSearch } from "./actions/search.ts";
 import { parseAuditSearch } from "./audit/search.ts";
 import { ClusterPage } from "./cluster/ClusterPage.tsx";
 import { parseDatastoreSearch } from "./datastore/search.ts";
@@ -75,10 +76,22 @@ const actionsRoute = createRoute({
 const actionRoute = createRoute({
   getParentRoute: () => root,
   path: "/actions/$ref",
-  // `from` is the execution whose parameters fill in the form.
-  validateSearch: (search: Record<string, unknown>): { from?: string } =>
-    /^[0-9a-f]{24}$/.test(String(search.from)) ? { from: String(search.from) } : {},
+  validateSearch: parseActionSearch,
   component: ActionPage,
+});
+
+const authoringPages = () => import("./authoring/pages.tsx");
+
+const newActionRoute = createRoute({
+  getParentRoute: () => root,
+  path: "/actions/new",
+  component: lazyRouteComponent(authoringPages, "NewActionPage"),
+});
+
+const editActionRoute = createRoute({
+  getParentRoute: () => root,
+  path: "/actions/$ref/edit",
+  component: lazyRouteComponent(authoringPages, "EditActionPage"),
 });
 
 const inquiriesRoute = createRoute({
@@ -337,6 +350,8 @@ export function createAppRouter() {
       rerunRoute,
       actionsRoute,
       actionRoute,
+      newActionRoute,
+      editActionRoute,
       inquiriesRoute,
       inquiryRoute,
       schedulesRoute,

@@ -5,8 +5,18 @@ const MEMBERSHIP = /^team:([^:]+):(maintainer|operator|viewer)$/;
 
 export const isMembership = (role: string): boolean => MEMBERSHIP.test(role);
 
-/** Returns a role's name, or a membership in words. */
-export const describeRole = (role: string): string => role.replace(MEMBERSHIP, "$2 of $1");
+/** A share appears as `shared:PACK.ACTION`. */
+const SHARE = /^shared:(.+)$/;
+
+export const isShare = (role: string): boolean => SHARE.test(role);
+
+/** Returns a role's name, or a membership or share in words. */
+export const describeRole = (role: string): string =>
+  role.replace(MEMBERSHIP, "$2 of $1").replace(SHARE, "shared action $1");
+
+export function maintainedTeams({ roles }: User): string[] {
+  return roles.flatMap(role => (role.endsWith(":maintainer") && MEMBERSHIP.exec(role)?.[1]) || []);
+}
 
 export function isOnlyOperator({ isAdmin, roles }: User): boolean {
   return !isAdmin && roles.length > 0 && roles.every(role => MEMBERSHIP.exec(role)?.[2] === "operator");
@@ -15,6 +25,9 @@ export function isOnlyOperator({ isAdmin, roles }: User): boolean {
 /** Returns `false` if none of the user's roles can set a system key. A custom role may grant single keys. */
 export function maySetSystemKeys({ isAdmin, roles }: User): boolean {
   return (
-    isAdmin || roles.some(role => (isMembership(role) ? role.endsWith(":maintainer") : role !== "observer"))
+    isAdmin ||
+    roles.some(role =>
+      isMembership(role) ? role.endsWith(":maintainer") : role !== "observer" && !isShare(role),
+    )
   );
 }

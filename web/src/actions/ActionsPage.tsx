@@ -3,8 +3,10 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useMemo, useRef } from "react";
 import type { ActionSummary } from "../api/actions.ts";
 import { listExecutions } from "../api/executions.ts";
+import { usePacksFor } from "../packs/usePacksFor.ts";
 import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
+import { maintainedTeams } from "../teams.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
@@ -41,6 +43,9 @@ export function ActionsPage(): ReactNode {
   const { q = "" } = route.useSearch();
   const navigate = route.useNavigate();
   const actions = useQuery(actionsQuery);
+  // A team's pack may not exist yet.
+  const isMaintainer = maintainedTeams(useSession().user).length > 0;
+  const canCreate = usePacksFor("action").length > 0 || isMaintainer;
   const text = useDeferredValue(q);
   const named = (refs: string[]): ActionSummary[] =>
     refs.flatMap(ref => actions.data?.find(action => action.ref === ref) ?? []);
@@ -63,6 +68,11 @@ export function ActionsPage(): ReactNode {
           text={q}
           onChange={q => void navigate({ search: { q }, replace: true })}
         />
+        {canCreate && (
+          <Link to="/actions/new" className="button primary">
+            New action
+          </Link>
+        )}
       </header>
       {actions.isPending && <Skeleton />}
       {actions.error && <Failure error={actions.error} retry={actions.refetch} />}

@@ -14,6 +14,7 @@ export interface Schema {
   position?: number;
   secret?: boolean;
   immutable?: boolean;
+  verbatim?: unknown;
   items?: unknown;
   anyOf?: Schema[];
 }

@@ -22,6 +22,8 @@ interface Props {
   takesExpressions?: boolean;
   /** Name under which what is typed survives a reload of the page. */
   keptAs?: string;
+  /** What was typed needn't be kept any more. By default, that is when the form was sent and there is no error. */
+  isDone?: boolean;
   submit: string;
   isPending: boolean;
   error: Error | null;
@@ -36,7 +38,7 @@ interface Props {
 export function ParameterForm(props: Props): ReactNode {
   const { fields, initial, keptAs, onSubmit } = props;
   const [wasSent, setSent] = useState(false);
-  const typed = useTexts({ fields, initial, keptAs, isSent: wasSent && !props.error });
+  const typed = useTexts({ fields, initial, keptAs, isSent: props.isDone ?? (wasSent && !props.error) });
   const { texts } = typed;
   const [expressions, setExpressions] = useState<ReadonlySet<string>>(() => {
     // A switch, a drop-down or a picker can't show an expression.
@@ -71,7 +73,7 @@ export function ParameterForm(props: Props): ReactNode {
 
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    if (isUploading) return;
+    if (isUploading || props.isPending) return;
     const values = parseForm(fields, texts, initial);
     // A picker that is half filled in has no value, and would be left out silently.
     for (const { name } of form.current?.querySelectorAll<HTMLInputElement>("input[type^=date]:invalid") ??
@@ -108,7 +110,8 @@ export function ParameterForm(props: Props): ReactNode {
         typed.set(field.name, text);
         setErrors(({ [field.name]: _, ...others }) => others);
       }}
-      {...((props.takesExpressions && field.kind !== "file") || expressions.has(field.name)
+      {...((props.takesExpressions && field.kind !== "file" && !field.schema.verbatim) ||
+      expressions.has(field.name)
         ? { expression: { isOn: expressions.has(field.name), toggle: () => toggleExpression(field) } }
         : {})}
     />

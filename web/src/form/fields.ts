@@ -132,7 +132,7 @@ function isUntouched(field: Field, text: string, former: unknown): boolean {
 export function parseField(field: Field, text: string, former?: unknown): Parsed {
   if (isUntouched(field, text, former)) return { value: former };
   const trimmed = text.trim();
-  if (isExpression(trimmed)) return { value: trimmed };
+  if (isExpression(trimmed)) return { value: field.schema.verbatim ? text : trimmed };
   switch (field.kind) {
     case "number": {
       // The server knows which parameters are durations, and their units.

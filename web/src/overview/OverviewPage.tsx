@@ -4,6 +4,7 @@ import { useCan, useIsRunbookUser } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Activity } from "./Activity.tsx";
 import { Failures, RECENT_FAILURES } from "./Failures.tsx";
+import { GetStarted } from "./GetStarted.tsx";
 import { Panel } from "./Panel.tsx";
 import { Personal } from "./Personal.tsx";
 import { RuleFailures } from "./RuleFailures.tsx";
@@ -21,6 +22,7 @@ export function OverviewPage(): ReactNode {
       <header>
         <h1>Overview</h1>
       </header>
+      {isAdmin && <GetStarted />}
       {/* Administrators look for problems first. */}
       {isAdmin && <Operations />}
       {isKnown && <Personal isAlone={isRunbookUser} />}

@@ -13,3 +13,6 @@ export const READ_ONLY_PACK = "core";
 
 /** Packs that can't be removed or replaced. */
 export const SYSTEM_PACKS: ReadonlySet<string> = new Set(["core", "packs", "linux", "chatops"]);
+
+/** Packs whose actions come with Squall. */
+export const BUNDLED_PACKS: ReadonlySet<string> = new Set([...SYSTEM_PACKS, "debug", "demo", "examples"]);
