@@ -278,7 +278,7 @@ async fn call(mut ctx: RequestContext, uri: &Uri) -> Result<Reply> {
     let services = &shared.options.services;
     let known = ctx.headers.get(IF_NONE_MATCH).filter(|_| route.method == Method::GET).cloned();
     let has_user = route.spec.access != RouteAccess::Public && ctx.signed.is_none();
-    let key = idempotency::key(&ctx.headers, &route.method)?.filter(|_| has_user);
+    let key = idempotency::key(&ctx.headers, &route.method)?.filter(|_| has_user && !route.spec.is_confidential);
     let has_secrets = ["show_secrets", "decrypt"].iter().any(|name| ctx.query.flag(name).unwrap_or(false));
     let reply = match key {
         None => run(ctx).await?,

@@ -12,6 +12,7 @@ use crate::api::webhooks::rejections::RejectionLog;
 use crate::audit::AuditLog;
 use crate::auth::authenticator::Authenticator;
 use crate::auth::host::KnownHosts;
+use crate::auth::passwords::StoredPasswords;
 use crate::auth::rate::Admission;
 use crate::auth::throttle::LoginThrottle;
 use crate::http::cors::Cors;
@@ -27,6 +28,7 @@ pub struct Shared {
     pub(crate) audit: AuditLog,
     pub(crate) rejections: RejectionLog,
     pub(crate) throttle: LoginThrottle,
+    pub(crate) passwords: StoredPasswords,
     pub(crate) admission: Admission,
     pub(crate) hub: StreamHub,
     pub(crate) lists: ListCache,
@@ -47,6 +49,7 @@ impl Shared {
             audit: AuditLog::new(options.services.clone()),
             rejections: RejectionLog::default(),
             throttle: LoginThrottle::default(),
+            passwords: StoredPasswords::default(),
             admission: Admission::new(options.limits.clone()),
             hub: StreamHub::new(options.clone()),
             lists: list_cache(),

@@ -86,6 +86,31 @@ async fn a_role_change_on_one_node_holds_on_all_of_them() -> Result<()> {
     member_lists_only_the_executions_of_the_team(&lab, &admin, &client).await
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn switch_on_one_node_turns_roles_on_for_all_of_them() -> Result<()> {
+    let Some(lab) = TestCluster::start(TestClusterOptions::default()).await? else { return Ok(()) };
+    let admin = lab.admin(0).await;
+    let made = admin.post("/v1/apikeys", &json!({"user": "ana"})).await?;
+    let key = made["key"].as_str().context("a key")?;
+    let client = reqwest::Client::builder().no_proxy().build()?;
+    for base in lab.bases() {
+        assert_eq!(status(&client, &base, key).await, Some(200));
+    }
+    eventually("the nodes agree on their version", Duration::from_secs(30), || async {
+        let reply = admin.call(Method::PUT, "/v1/rbac/switch", Some(&json!({"enabled": true}))).await.ok()?;
+        (reply.status == 200).then_some(())
+    })
+    .await;
+    for base in lab.bases() {
+        eventually("ana has lost access", Duration::from_secs(30), || async {
+            (status(&client, &base, key).await == Some(403)).then_some(())
+        })
+        .await;
+        assert_eq!(admin.at(&base).get("/v1/rbac/switch").await?["enabled_by"], "st2admin");
+    }
+    Ok(())
+}
+
 async fn member_lists_only_the_executions_of_the_team(
     lab: &TestCluster,
     admin: &Api,
@@ -109,6 +134,38 @@ async fn member_lists_only_the_executions_of_the_team(
         .await;
         assert_eq!(page.headers()["x-total-count"], "2");
         assert_eq!(serde_json::from_str::<Value>(&page.text().await?)?[0]["id"], latest);
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_user_is_invited_once_and_disabled_on_all_nodes() -> Result<()> {
+    const PASSWORD: &str = "the password of ana";
+    let Some(lab) = TestCluster::start(TestClusterOptions::default()).await? else { return Ok(()) };
+    let admin = lab.admin(0).await;
+    let added = eventually("the user is added", Duration::from_secs(30), || async {
+        admin.post("/v1/users", &json!({"name": "ana"})).await.ok()
+    })
+    .await;
+    let client = reqwest::Client::builder().no_proxy().build()?;
+    let body = json!({"token": added["link"]["token"], "password": PASSWORD});
+    let redeem = |base: &str| client.post(format!("{base}/auth/v1/password_link/redeem")).json(&body).send();
+    let (first, second) = tokio::try_join!(redeem(&lab.nodes[1].base), redeem(&lab.nodes[2].base))?;
+    ensure!(first.status().is_success() != second.status().is_success(), "{first:?} {second:?}");
+    let key = admin.post("/v1/apikeys", &json!({"user": "ana"})).await?;
+    let key = key["key"].as_str().context("a key")?;
+    for (enabled, of_login, of_key) in [(true, 201, 200), (false, 401, 401)] {
+        let reply = admin.call(Method::PUT, "/v1/users/ana/account", Some(&json!({"enabled": enabled}))).await?;
+        ensure!(reply.status == 200, "{}", reply.text);
+        for base in lab.bases() {
+            // Sooner than the cached key expires.
+            eventually("the key follows its user", Duration::from_secs(10), || async {
+                (status(&client, &base, key).await == Some(of_key)).then_some(())
+            })
+            .await;
+            let login = client.post(format!("{base}/auth/v1/tokens")).basic_auth("ana", Some(PASSWORD));
+            assert_eq!(login.send().await?.status().as_u16(), of_login, "{base}");
+        }
     }
     Ok(())
 }

@@ -44,6 +44,7 @@ use crate::membership::Membership;
 use crate::mounted::MountedFiles;
 use crate::node_state::report_node_state;
 use crate::public_names::PublicNames;
+use crate::rbac_switch;
 use crate::telemetry::Telemetry;
 
 pub struct RoleContext<'a> {
@@ -225,6 +226,7 @@ impl Roles {
         if config.node.has(Role::Sensors) {
             start_sensors(wiring, python, &mut roles);
         }
+        follow_rbac_switch(wiring, &mut roles);
         let chat = start_chat(wiring, &mut roles)?;
         if let Some(ownership) = ownership {
             let cancel = roles.after.cancel.clone();
@@ -299,6 +301,17 @@ impl Roles {
 
 /// Timeout for stopping roles without long-running work.
 const ROLE_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Watches a switch that other nodes can turn on.
+fn follow_rbac_switch(wiring: &RoleContext<'_>, roles: &mut Roles) {
+    let RoleContext { config, access, services, users, .. } = *wiring;
+    if config.rbac.enable.is_some() || config.store.is_embedded() {
+        return;
+    }
+    let following = rbac_switch::follow(access.clone(), services.clone(), rbac_switch::obstacle(config, users));
+    let cancel = roles.after.cancel.clone();
+    roles.after.spawn("RBAC switch", async move { cancel.run_until_cancelled(following).await.unwrap_or(Ok(())) });
+}
 
 /// Starts the roles `timers` and `scheduler`.
 fn start_schedulers(wiring: &RoleContext<'_>, roles: &mut Roles) {
@@ -449,7 +462,8 @@ fn runner_options(wiring: &RoleContext<'_>, python: PythonOptions) -> RunnerOpti
         },
         // With several users, a shell as the node's own user would give everything that the node can read to anyone who
         // may run `echo`.
-        system_user_required: config.system.user_required.unwrap_or(config.rbac.enable),
+        system_user_required: config.system.user_required.unwrap_or(config.rbac.enable == Some(true)),
+        limits_sudo_with_rbac: config.system.user_required.is_none(),
         isolate: config.runners.isolate_actions,
         python: PythonOptions {
             user: wiring.users.python.clone(),
@@ -530,7 +544,8 @@ fn auth_options(wiring: &RoleContext<'_>) -> Result<AuthOptions> {
         cookie_secure: config.api.auth_cookie_secure,
         cookie_same_site: config.api.auth_cookie_same_site,
         access: access.clone(),
-        sync_groups: config.rbac.enable && config.rbac.sync_remote_groups,
+        sync_groups: config.rbac.sync_remote_groups,
         sso: provider.map(Arc::new),
+        reserved_names: Vec::from_iter(config.chatops.default_user.clone()),
     })
 }

@@ -142,6 +142,17 @@ async fn groups_of_the_directory_bring_roles_and_users_see_their_own() -> Result
     write(&root, &[OPERATOR, ("mappings/ops.yaml", &format!("group: 'cn=ops,{BASE}'\nroles: [operator]\n"))])?;
     rbac(&["apply", "--data-dir", &node.data_dir.display().to_string()])?;
     assert!(Api::login(&node.base, "ana", "wrong").await.is_err());
+    // Added users log in beside those of the directory, but can't take their names.
+    let variables = Command::new(binary("squall")).args(["env", "--data-dir"]).arg(&node.data_dir).output()?.stdout;
+    let variables = String::from_utf8(variables)?;
+    let token = variables.lines().find_map(|line| line.strip_prefix("export ST2_AUTH_TOKEN=")).context("a token")?;
+    let mut operator = Api::login(&node.base, "bob", "bob-secret").await?;
+    token.clone_into(&mut operator.token);
+    for (name, expected) in [("ana", 409), ("guest", 201)] {
+        let user = json!({"name": name, "password": "a stored password"});
+        assert_eq!(status(&operator, Method::POST, "/v1/users", Some(&user)).await?, expected);
+    }
+    Api::login(&node.base, "guest", "a stored password").await?;
     let (ana, bob) =
         (Api::login(&node.base, "ana", "ana-secret").await?, Api::login(&node.base, "bob", "bob-secret").await?);
     assert_eq!(ana.get("/v1/user").await?["rbac"]["roles"], json!(["operator"]));
@@ -160,5 +171,8 @@ async fn groups_of_the_directory_bring_roles_and_users_see_their_own() -> Result
     let again = Api::login(&node.base, "ana", "ana-secret").await?;
     assert_eq!(status(&again, Method::GET, "/v1/actions", None).await?, 403);
     assert_eq!(status(&ana, Method::GET, "/v1/actions", None).await?, 403);
+    let disabled = json!({"enabled": false});
+    assert_eq!(status(&operator, Method::PUT, "/v1/users/ana/account", Some(&disabled)).await?, 200);
+    assert!(Api::login(&node.base, "ANA", "ana-secret").await.is_err());
     Ok(())
 }

@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_with::skip_serializing_none;
 
+use crate::accounts::UserAccount;
 use crate::endpoint::endpoints;
 use crate::executions::ExecutionRow;
 use crate::inquiries::InquiryRow;
@@ -17,19 +18,22 @@ endpoints! {
     CheckUserPermissions { name }: Api POST "/users/{name}/may", body: PermissionChecks => Vec<PermissionDecision>;
 }
 
-/// A user who has logged in at least once, or has a role.
+/// A user who was added, has logged in at least once, or has a role.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct User {
     pub name: String,
     /// The user is a program that may request tokens for other users.
     pub is_service: bool,
-    /// The user was removed where passwords are checked, so no credential is valid.
+    /// The user was disabled or removed, so no credential is valid.
     pub is_locked_out: bool,
     pub roles: Vec<String>,
     pub has_sessions: bool,
     pub has_api_keys: bool,
     /// Null if it isn't among the latest sign-ins.
     pub last_sign_in: Option<Timestamp>,
+    /// Absent in the responses of releases before 0.4.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account: Option<UserAccount>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]

@@ -25,16 +25,17 @@ pub mod text;
 pub mod time;
 pub mod trigger;
 
+pub use access::account::{Account, Block, PasswordLink};
 pub use access::audit::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest};
 pub use access::credentials::{ApiKey, Presence, ProviderAccess, Token, User};
 pub use access::principal::{OwnedPrincipal, Principal};
-pub use access::rbac::{GroupMapping, PermissionGrant, Role, RoleAssignment};
+pub use access::rbac::{GroupMapping, PermissionGrant, RbacSwitch, Role, RoleAssignment};
 pub use access::team::{NamePattern, Team, Teams};
 pub use chat::{CHAT_ROUTE, SecondFactorUse};
 pub use cluster::critical_task::{abort_on_panic, call_or_abort};
 pub use cluster::duty::{Duty, Lease, Session, sensor_fence};
 pub use cluster::garbage_clock::GarbageClock;
-pub use cluster::node_report::{NodeReport, ServiceAddress};
+pub use cluster::node_report::{NodeReport, RbacObstacle, ServiceAddress};
 pub use cluster::node_state::{Dependency, NodeState};
 pub use cluster::pool::{Pool, PoolName, PoolNameError};
 pub use cluster::recovery_attempt::{GuardOutcome, RecoveryAttempt};
@@ -113,5 +114,5 @@ collections! {
     Execution, OutputChunk, Permit, execution::idempotency::IdempotencyRecord, ResourceSnapshot, trigger::timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, OutboxMessage, SecondFactorUse, BulkOperation,
     execution::wait::KeptSignal, FileLink, StoredFile,
-    RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool,
+    RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool, RbacSwitch,
 }

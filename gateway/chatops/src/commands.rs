@@ -169,7 +169,7 @@ impl Commands {
             return Err(CommandError::Rejected(format!("{text} `{origin}: {person}`.")));
         };
         if users.iter().any(|user| user.name == *name && user.is_locked_out()) {
-            return Err(CommandError::Rejected(format!("The user {name} was removed.")));
+            return Err(CommandError::Rejected(format!("The user {name} was removed or disabled.")));
         }
         Ok(name.clone())
     }

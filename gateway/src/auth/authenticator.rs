@@ -8,7 +8,7 @@ use auth::{Grants, TtlCache};
 use domain::access::action_token::{ActionTokenError, PREFIX};
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, StatusCode};
-use model::{ApiKey, Execution, Timestamp, Token, User};
+use model::{ApiKey, Execution, Timestamp, Token, User, Versioned};
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::{Identity, Location, SameSite, schemes, tokens};
@@ -138,7 +138,8 @@ impl Authenticator {
         let (store, now) = (&self.options.services.store, self.options.services.now());
         let mut expiry = identity.expiry.ok_or_else(expired)?;
         let of_user = || Find::eq("user", identity.user.as_str());
-        store.find_first::<Token>(&of_user().and(Condition::Eq("expiry", expiry.into()))).await?.ok_or_else(expired)?;
+        let token = store.find_first::<Token>(&of_user().and(Condition::Eq("expiry", expiry.into()))).await?;
+        self.owner_of(&token.ok_or_else(expired)?.doc).await?;
         if expiry <= now {
             let valid = of_user().and(Condition::Gt("expiry", now.into())).order(Order::Desc("expiry"));
             let valid = store.find_all::<Token>(&valid.limit(MAX_RENEWAL_CANDIDATES)).await?;
@@ -147,7 +148,6 @@ impl Authenticator {
             };
             expiry = valid.iter().find(|token| renews(token.id.time())).ok_or_else(expired)?.expiry;
         }
-        self.check_user(&identity.user).await?;
         let (grants, isolated) = self.limits(&identity.user).await?;
         Ok(Identity { expiry: Some(expiry), grants, isolated, ..identity.clone() })
     }
@@ -220,7 +220,7 @@ impl Authenticator {
             return Ok(None);
         };
         check_expiry(Some(found.expiry), now)?;
-        self.check_user(&found.user).await?;
+        self.owner_of(&found).await?;
         let Token { user, expiry, .. } = found.doc;
         Ok(Some(Identity { user, expiry: Some(expiry), ..Identity::default() }))
     }
@@ -237,10 +237,34 @@ impl Authenticator {
         Ok(Some(Identity { user, webhooks: webhooks.into(), ..Identity::default() }))
     }
 
-    /// Returns 401 if the user was removed after the credential was created, here or in the password backend.
-    async fn check_user(&self, user: &str) -> Result<()> {
+    /// Returns the stored token with which a request is made, if it has one.
+    pub async fn token_of(&self, headers: &HeaderMap, query: &Query) -> Result<Option<Versioned<Token>>> {
+        match credential(headers, query) {
+            Some((Credential::Token(text) | Credential::Bearer(text), _)) => {
+                Ok(tokens::find(&self.options.services, &text).await?)
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// Returns a token's user; 401 if the user's sessions were ended after it was issued.
+    pub(super) async fn owner_of(&self, token: &Token) -> Result<User> {
+        let user = self.check_user(&token.user).await?;
+        let generation = user.account.session_generation;
+        if token.generation() != generation {
+            // The token that changes a password moves to the next generation, perhaps since it was read.
+            let current = self.options.services.store.read::<Token>(token.id).await?;
+            if current.is_none_or(|token| token.generation() != generation) {
+                return Err(ApiError::unauthorized("Unauthorized"));
+            }
+        }
+        Ok(user)
+    }
+
+    /// Returns 401 if the user was disabled or removed after the credential was created, here or in the password backend.
+    async fn check_user(&self, user: &str) -> Result<User> {
         match self.options.services.store.find_first::<User>(&Find::eq("name", user)).await? {
-            Some(user) if !user.is_locked_out() => Ok(()),
+            Some(user) if !user.is_locked_out() => Ok(user.doc),
             _ => Err(ApiError::unauthorized("Unauthorized")),
         }
     }
@@ -270,7 +294,7 @@ impl Authenticator {
     pub fn forget_collection(&self, collection: &str) {
         match collection {
             "tokens" | "api_keys" | "users" => self.known.invalidate(),
-            "roles" | "role_assignments" | "teams" => self.options.auth.access.forget(),
+            "roles" | "role_assignments" | "teams" | "rbac_switches" => self.options.auth.access.forget(),
             _ => return,
         }
         self.generation.fetch_add(1, Ordering::SeqCst);

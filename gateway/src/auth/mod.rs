@@ -1,6 +1,6 @@
 //! Authentication and permissions: passwords for logging in, tokens and API keys for everything else.
 //!
-//! * An [`AuthBackend`] of the crate `auth` checks passwords.
+//! * An [`AuthBackend`] of the crate `auth` checks passwords, except those that are in the store ([`passwords`]).
 //! * [`authenticator::Authenticator`] finds the [`Identity`] behind a request's credentials, with a small cache.
 //! * [`tokens`] and [`sso`] are the endpoints of the auth service; [`throttle`] slows down the guessing of passwords.
 //! * [`user_sessions`] lists tokens, and [`sign_out`] ends them; [`removed_users`] locks out users who are gone from the
@@ -17,6 +17,7 @@ pub mod authenticator;
 pub mod authorization;
 pub mod host;
 pub mod origin;
+pub mod passwords;
 pub mod provider_check;
 pub mod rate;
 pub mod removed_users;
@@ -63,6 +64,8 @@ pub struct AuthOptions {
     /// `rbac.sync_remote_groups`: a login updates the user's roles from the backend's groups.
     pub sync_groups: bool,
     pub sso: Option<Arc<Provider>>,
+    /// Names that the configuration gives to somebody, so that no user can be added under them.
+    pub reserved_names: Vec<String>,
 }
 
 /// Authentication mode: either this node checks passwords, or a proxy does.

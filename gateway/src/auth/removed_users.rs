@@ -17,7 +17,7 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::sign_out::revoke_tokens;
-use super::{AuthMode, provider_check};
+use super::{AuthMode, passwords, provider_check};
 use crate::shared::Shared;
 
 const CHECK_TIMEOUT: Duration = Duration::from_secs(60);
@@ -55,9 +55,29 @@ pub async fn run(gateway: &Arc<Shared>, cancel: &CancellationToken) {
 /// Checks all users with credentials. What the backend says doesn't depend on whether the provider answers.
 async fn check(gateway: &Arc<Shared>, backend: Option<&dyn AuthBackend>) -> Result<(), BoxError> {
     let users = users_with_credentials(gateway).await?;
-    let (signed_on, others): (Vec<_>, Vec<_>) = users.into_iter().partition(|user| user.provider_access.is_some());
+    follow_file(gateway, &users).await?;
+    let (signed_on, mut others): (Vec<_>, Vec<_>) = users.into_iter().partition(|user| user.provider_access.is_some());
+    others.retain(|user| !user.account.is_managed);
     let (signed_on, others) = tokio::join!(provider_check::check(gateway, signed_on), ask(gateway, backend, &others));
     signed_on.and(others)
+}
+
+/// Drops the stored passwords of users whose lines in the password file have changed.
+async fn follow_file(gateway: &Shared, users: &[Versioned<User>]) -> Result<(), StoreError> {
+    let replaced: Vec<_> = users.iter().filter(|user| !user.account.file_stamps.is_empty()).cloned().collect();
+    // `ask` reports a file that can't be read.
+    if !replaced.is_empty()
+        && let Ok(Some(file)) = passwords::file_users(gateway).await
+    {
+        for user in replaced {
+            if let Err(error) = passwords::follow_file(gateway, user, &file).await
+                && !error.is_stale()
+            {
+                return Err(error);
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Returns the users in another order each time, so that a check that takes too long doesn't always miss the same ones.

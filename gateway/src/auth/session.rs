@@ -8,7 +8,7 @@ use auth::Grants;
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, ORIGIN, SET_COOKIE};
 use model::resource::to_object;
-use model::{AuditEvent, Timestamp, Token, Versioned};
+use model::{AuditEvent, Timestamp, Token, User, Versioned};
 use serde_json::json;
 
 use super::{AuthMode, Location, tokens};
@@ -56,7 +56,7 @@ impl Handler for CreateSession {
     /// Signs in like `POST /tokens`, but the token is only in the cookie.
     async fn handle(self, ctx: RequestContext) -> Result<Response<BrowserSession>> {
         let user = tokens::login(&ctx).await?;
-        begin(&ctx, &user.name, ctx.services().now()).await
+        begin(&ctx, &user, ctx.services().now()).await
     }
 }
 
@@ -68,7 +68,8 @@ impl Handler for RenewSession {
     async fn handle(self, ctx: RequestContext) -> Result<Response<BrowserSession>> {
         let token = stored_token(&ctx).await?.filter(|token| token.metadata.contains_key(SESSION_MARK));
         let token = token.ok_or_else(|| ApiError::bad_request("Only a browser session can be renewed."))?;
-        begin(&ctx, &token.user, signed_in_at(&token)).await
+        let user = ctx.gateway.authenticator.owner_of(&token).await?;
+        begin(&ctx, &user, signed_in_at(&token)).await
     }
 }
 
@@ -88,7 +89,7 @@ async fn stored_token(ctx: &RequestContext) -> Result<Option<Versioned<Token>>> 
 }
 
 /// Creates the token of a session that began at `signed_in_at`; 401 if that was too long ago.
-pub(super) async fn issue(ctx: &RequestContext, user: &str, signed_in_at: Timestamp) -> Result<Token> {
+pub(super) async fn issue(ctx: &RequestContext, user: &User, signed_in_at: Timestamp) -> Result<Token> {
     let auth = &ctx.gateway.options.auth;
     let end = signed_in_at.saturating_add(auth.session_max_age);
     let ttl = end.saturating_duration_since(ctx.services().now()).min(auth.token_ttl);
@@ -99,9 +100,9 @@ pub(super) async fn issue(ctx: &RequestContext, user: &str, signed_in_at: Timest
     tokens::issue(ctx, user, ttl, metadata).await
 }
 
-async fn begin(ctx: &RequestContext, name: &str, signed_in_at: Timestamp) -> Result<Response<BrowserSession>> {
-    let token = issue(ctx, name, signed_in_at).await?;
-    let grants = ctx.gateway.options.auth.access.grants(name).await?;
+async fn begin(ctx: &RequestContext, owner: &User, signed_in_at: Timestamp) -> Result<Response<BrowserSession>> {
+    let token = issue(ctx, owner, signed_in_at).await?;
+    let grants = ctx.gateway.options.auth.access.grants(&owner.name).await?;
     let shown = user(&token.user, &grants, Some(token.expiry));
     Ok(show(ctx, Some(shown))?.header(SET_COOKIE, &cookie(ctx, &token)))
 }

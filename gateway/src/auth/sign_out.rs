@@ -2,8 +2,8 @@
 
 use api::Empty;
 use api::tokens::{RevokeToken, RevokeUserTokens, RevokedTokens};
-use model::{Id, Resource, Token};
-use store::{Batch, Condition, Query as Find, StoreError};
+use model::{Id, Resource, Token, User};
+use store::{Batch, Condition, Query as Find, StoreError, StoreExt};
 
 use super::tokens;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
@@ -60,5 +60,26 @@ pub async fn revoke_tokens(gateway: &Shared, user: &str) -> Result<u64, StoreErr
         services.store.commit(batch).await?;
         gateway.publish_change::<Token>(*last);
         ended += ids.len() as u64;
+    }
+}
+
+/// Deletes a user's tokens of earlier generations. They are rejected anyway, but would be listed as sessions.
+pub async fn revoke_outdated_tokens(gateway: &Shared, user: &User) {
+    let store = &gateway.options.services.store;
+    let (of_user, mut after) = (Find::eq("user", user.name.as_str()).limit(MAX_BATCH_TOKENS), None);
+    let delete = async {
+        while let Some(tokens) = store.next_page::<Token>(of_user.clone(), &mut after).await? {
+            let mut batch = Batch::new();
+            for token in tokens.iter().filter(|token| token.generation() < user.account.session_generation) {
+                batch.delete::<Token>(token.id, None);
+            }
+            if !batch.is_empty() {
+                store.commit(batch).await?;
+            }
+        }
+        Ok::<(), StoreError>(())
+    };
+    if let Err(error) = delete.await {
+        tracing::warn!(user = user.name, %error, "ended sessions remain listed until they expire");
     }
 }

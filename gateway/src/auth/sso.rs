@@ -19,7 +19,7 @@ use url::Url;
 use url::form_urlencoded::byte_serialize;
 
 use super::authenticator::cookies;
-use super::{AuthMode, provider_check, session, tokens};
+use super::{AuthMode, passwords, provider_check, session, tokens};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
 use crate::routes::routes_of;
 
@@ -108,12 +108,16 @@ impl Handler for CompleteSso {
         };
         let person = provider.finish(under_way.pending, state, code).await.map_err(fault)?;
         let user = user_of(&ctx, provider, &person).await?;
+        if user.account.block.is_some() {
+            ctx.audit.set_user(&user.name);
+            return Err(fault(SsoError::Refused(format!("{} was disabled or removed", user.name))));
+        }
         if let Some(groups) = &person.groups {
             tokens::sync_roles(&ctx, &user.name, groups).await;
         }
         provider_check::admit(&ctx.gateway, &user.name, person.refresh_token.as_ref()).await?;
         ctx.audit.set_user(&user.name);
-        let token = session::issue(&ctx, &user.name, now).await?;
+        let token = session::issue(&ctx, &user, now).await?;
         tracing::info!(user = user.name, "signed on at the identity provider");
         let response = signed_on(&under_way.back).header(SET_COOKIE, &session::cookie(&ctx, &token));
         let response =
@@ -132,8 +136,15 @@ async fn user_of(ctx: &RequestContext, provider: &Provider, person: &SsoUser) ->
     if name == ctx.services().settings.system_user || model::Principal::parse(name).is_team() {
         return refused("");
     }
+    if name != name.to_lowercase() && passwords::is_managed_name(ctx.services(), name).await? {
+        return refused("");
+    }
     if provider.options.local_users {
-        return tokens::ensure_user(ctx, name, Object::new()).await;
+        let user = tokens::ensure_user(ctx, name, Object::new()).await?;
+        // The option is about the backend's users.
+        if !user.account.is_managed {
+            return Ok(user);
+        }
     }
     if let AuthMode::Standalone(backend) = &ctx.gateway.options.auth.mode
         && backend.is_local_user(name).await.map_err(|error| fault(SsoError::Unavailable(error.to_string())))?

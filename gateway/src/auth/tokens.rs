@@ -8,9 +8,10 @@ use http::header::{CACHE_CONTROL, HeaderName};
 use model::{AuditEvent, Id, Object, RoleAssignment, Token, User, Versioned};
 use store::{Condition, Query as Find, StoreError, StoreExt};
 
+use ::auth::AuthBackend;
 use ::auth::rbac::sync_groups;
-use ::auth::{AuthBackend, AuthenticatedUser};
 
+use super::passwords::{self, UNCHECKED, Verified};
 use super::{AuthMode, removed_users};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
 use crate::routes::routes_of;
@@ -30,13 +31,12 @@ fn basic(ctx: &RequestContext) -> Option<(String, String)> {
 
 /// Returns the user if the password is right. If that takes too long, because of the backend or of other attempts, the
 /// answer is 503: a login occupies a slot among the requests that are worked on, and others need it.
-async fn authenticate(
+pub async fn authenticate(
     ctx: &RequestContext,
     backend: &dyn AuthBackend,
     user: &str,
     password: &str,
-) -> Result<Option<AuthenticatedUser>> {
-    const UNCHECKED: &str = "Passwords can't be checked at the moment.";
+) -> Result<Option<Verified>> {
     let check = async {
         let admitted = ctx.gateway.throttle.admit(user, ctx.audit.caller.client, Instant::now()).await;
         let this_try = admitted.map_err(|wait| {
@@ -44,8 +44,7 @@ async fn authenticate(
             let fault = format!("Too many failed logins: try again in {seconds} seconds.");
             ApiError::too_many(fault, seconds)
         })?;
-        let found = backend.authenticate(user, password).await;
-        let found = found.map_err(|error| ApiError::unavailable(UNCHECKED).detail(error))?;
+        let found = Box::pin(passwords::check(&ctx.gateway, backend, user, password)).await?;
         if found.is_some() {
             this_try.succeeded();
         } else {
@@ -59,37 +58,50 @@ async fn authenticate(
     })
 }
 
-/// Authenticates the caller and returns the user. A user who was locked out is back now.
+/// Authenticates the caller and returns the user. A user whom the backend had lost is back now.
 pub(super) async fn login(ctx: &RequestContext) -> Result<User> {
-    let name = check_login(ctx).await?;
+    let (name, verified) = match &ctx.gateway.options.auth.mode {
+        AuthMode::Standalone(backend) => {
+            let verified = check_login(ctx, backend.as_ref()).await?;
+            (verified.user.name.clone(), Some(verified))
+        }
+        AuthMode::Proxy => (forwarded_user(ctx).await?, None),
+    };
     if model::Principal::parse(&name).is_team() {
         return Err(refused());
     }
     ctx.audit.set_user(&name);
     let user = ensure_user(ctx, &name, Object::new()).await?;
+    let is_proven = verified.as_ref().map_or(!user.account.is_managed, |verified| verified.holds_for(&user));
+    if !is_proven || user.account.block.is_some() {
+        return Err(refused());
+    }
+    if let Some(groups) = verified.and_then(|verified| verified.user.groups) {
+        sync_roles(ctx, &name, &groups).await;
+    }
     removed_users::admit(&ctx.gateway, &name).await?;
     Ok(user)
 }
 
-async fn check_login(ctx: &RequestContext) -> Result<String> {
-    let backend = match &ctx.gateway.options.auth.mode {
-        AuthMode::Standalone(backend) => backend,
-        AuthMode::Proxy => {
-            let peer = ctx.audit.caller.peer;
-            if !ctx.gateway.options.auth.front_ends.is_trusted(peer, &ctx.headers) {
-                tracing::warn!(?peer, "rejected a login that didn't come from a trusted proxy");
-                return Err(refused());
-            }
-            let forwarded = ctx.header("x-forwarded-user").filter(|user| !user.is_empty()).map(str::to_owned);
-            // Keys of users are stored as `user:name`: a name with a colon could be another user's key.
-            return forwarded
-                .or_else(|| basic(ctx).map(|(user, _)| user))
-                .filter(|user| !user.contains(':'))
-                .ok_or_else(refused);
-        }
-    };
+/// Returns the user whom a trusted proxy names.
+async fn forwarded_user(ctx: &RequestContext) -> Result<String> {
+    let peer = ctx.audit.caller.peer;
+    if !ctx.gateway.options.auth.front_ends.is_trusted(peer, &ctx.headers) {
+        tracing::warn!(?peer, "rejected a login that didn't come from a trusted proxy");
+        return Err(refused());
+    }
+    let forwarded = ctx.header("x-forwarded-user").filter(|user| !user.is_empty()).map(str::to_owned);
+    let name = forwarded.or_else(|| basic(ctx).map(|(user, _)| user)).ok_or_else(refused)?;
+    // Keys of users are stored as `user:name`: a name with a colon could be another user's key.
+    if name.contains(':') || passwords::is_managed_name(ctx.services(), &name).await? {
+        return Err(refused());
+    }
+    Ok(name)
+}
+
+async fn check_login(ctx: &RequestContext, backend: &dyn AuthBackend) -> Result<Verified> {
     let (user, password) = basic(ctx).ok_or_else(refused)?;
-    let Some(found) = authenticate(ctx, backend.as_ref(), &user, &password).await? else {
+    let Some(found) = authenticate(ctx, backend, &user, &password).await? else {
         tracing::warn!(user, "login refused");
         // Other names may be passwords, typed into the wrong field.
         if ctx.services().store.find_first::<User>(&Find::eq("name", user.as_str())).await?.is_some() {
@@ -97,10 +109,7 @@ async fn check_login(ctx: &RequestContext) -> Result<String> {
         }
         return Err(refused());
     };
-    if let Some(groups) = &found.groups {
-        sync_roles(ctx, &found.name, groups).await;
-    }
-    Ok(found.name)
+    Ok(found)
 }
 
 /// Updates the user's roles from these groups. After a failure the roles stay as they are, and the login succeeds.
@@ -127,30 +136,35 @@ impl Handler for CreateToken {
             Some(name) => ensure_user(&ctx, &name, Object::new()).await?,
             None => caller,
         };
+        if user.account.block.is_some() {
+            return Err(ApiError::forbidden(format!("User \"{}\" was disabled or removed.", user.name)));
+        }
         let ttl = token_ttl(&ctx, &user, body.ttl)?;
-        let token = issue(&ctx, &user.name, ttl, Object::new()).await?;
+        let token = issue(&ctx, &user, ttl, Object::new()).await?;
         let api_url = ctx.gateway.options.api_url.as_deref().unwrap_or("http://127.0.0.1:9101");
         let response = Response::created(&token)?.header(CACHE_CONTROL, "no-store");
         Ok(response.header(HeaderName::from_static("x-api-url"), api_url))
     }
 }
 
-pub(super) async fn issue(ctx: &RequestContext, user: &str, ttl: Duration, metadata: Object) -> Result<Token> {
+/// Creates a token. It is invalid if the user's sessions were ended after `user` was read.
+pub(super) async fn issue(ctx: &RequestContext, user: &User, ttl: Duration, metadata: Object) -> Result<Token> {
     let now = ctx.services().now();
-    let token = Token {
+    let mut token = Token {
         id: Id::fresh(now),
-        user: user.to_owned(),
+        user: user.name.clone(),
         token: uuid::Uuid::new_v4().simple().to_string(),
         expiry: now.saturating_add(ttl),
         metadata,
         service: false,
     };
+    token.set_generation(user.account.session_generation);
     let services = ctx.services();
     services
         .store
         .insert(&if services.supports(Feature::PROTECTED_SECRETS) { token.hashed() } else { token.clone() })
         .await?;
-    ctx.audit.set_resource(user);
+    ctx.audit.set_resource(&user.name);
     Ok(token)
 }
 
@@ -198,7 +212,7 @@ pub async fn ensure_user(ctx: &RequestContext, name: &str, nicknames: Object) ->
         return Ok(user.doc);
     }
     let id = Id::fresh(ctx.services().now());
-    let user = User { id, name: name.to_owned(), is_service: false, nicknames, presence: None, provider_access: None };
+    let user = User { nicknames, ..User::new(id, name) };
     match store.insert(&user).await {
         Ok(()) => Ok(user),
         // Another login of the same user came first.

@@ -84,11 +84,22 @@ pub struct Spec {
     pub list: Option<&'static ListSpec>,
     /// Unknown parameters and fields are rejected, because the request may destroy more without them.
     pub is_strict: bool,
+    /// `Idempotency-Key` is ignored, because neither a fast hash of the request nor the response may be stored.
+    pub is_confidential: bool,
 }
 
 impl Spec {
     pub const fn new(summary: &'static str, access: RouteAccess) -> Self {
-        Self { summary, access, callers: Callers::All, event: None, is_versioned: false, list: None, is_strict: false }
+        Self {
+            summary,
+            access,
+            callers: Callers::All,
+            event: None,
+            is_versioned: false,
+            list: None,
+            is_strict: false,
+            is_confidential: false,
+        }
     }
 
     /// Short for [`RouteAccess::Permission`], which most endpoints have.
@@ -105,6 +116,11 @@ impl Spec {
     #[must_use]
     pub const fn audited_as(self, event: AuditEvent) -> Self {
         Self { event: Some(event), ..self }
+    }
+
+    #[must_use]
+    pub const fn confidential(self) -> Self {
+        Self { is_confidential: true, ..self }
     }
 
     #[must_use]

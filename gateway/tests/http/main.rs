@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod access;
+mod accounts;
 mod aliases;
 mod audit;
 mod auth;
@@ -36,6 +37,7 @@ mod packs;
 mod permission_checks;
 mod policy_rights;
 mod rbac;
+mod rbac_switch;
 mod recordings;
 mod rule_trials;
 mod sensors;

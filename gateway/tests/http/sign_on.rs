@@ -235,6 +235,24 @@ async fn roles_wait_for_the_right_person() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn sign_on_as_added_or_disabled_user_is_rejected() {
+    for local_users in [false, true] {
+        let server = server(&provider().await, local_users).await;
+        assert_eq!(server.post("/v1/users", json!({"name": "ana"})).await.status, 201);
+        for (name, status) in [("ana", 401), ("Ana", 401), ("bob", 200)] {
+            assert_eq!(sign_on(&server, "2", name).await, status, "{name}");
+        }
+        assert_eq!(server.post("/v1/users", json!({"name": "bob"})).await.status, 409);
+        assert_eq!(server.post("/v1/users/bob/password_link", json!({})).await.status, 400);
+        assert_eq!(
+            server.call(Method::PUT, "/v1/users/bob/account", Some(json!({"enabled": false}))).await.status,
+            200
+        );
+        assert_eq!(sign_on(&server, "2", "bob").await, 401);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn users_may_be_the_same_on_both_sides() {
     let server = server(&provider().await, true).await;
     for (name, status) in [("st2admin", 200), ("stanley", 401)] {

@@ -38,6 +38,7 @@ pub fn standalone(backend: Arc<dyn AuthBackend>) -> AuthOptions {
         access: Access::off(),
         sync_groups: false,
         sso: None,
+        reserved_names: Vec::new(),
     }
 }
 
@@ -242,15 +243,7 @@ impl Server {
     }
 
     pub async fn user(&self, name: &str) {
-        let user = User {
-            id: Id::fresh(self.now()),
-            name: name.to_owned(),
-            is_service: false,
-            nicknames: Default::default(),
-            presence: None,
-            provider_access: None,
-        };
-        self.insert(&user).await;
+        self.insert(&User::new(Id::fresh(self.now()), name)).await;
     }
 
     pub async fn add_token(&self, token: &str, user: &str, ttl: Duration) {

@@ -1,7 +1,7 @@
 //! Authentication backends, single sign-on and role-based access control.
 //!
 //! * [`backend`]: the [`AuthBackend`] trait, which checks passwords, with implementations for htpasswd files, LDAP and
-//!   helper programs.
+//!   helper programs, and the hashing of stored passwords.
 //! * [`sso`]: sign-on at an identity provider with OpenID Connect.
 //! * [`rbac`]: roles and what they grant. [`rbac::Grants`] decides, without I/O; [`rbac::definitions`] reads the files
 //!   that define roles and assignments, and [`rbac::apply()`] writes them to the store; [`rbac::stored_definitions`] reads

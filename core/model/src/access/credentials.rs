@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256, Sha512};
 
+use super::account::Account;
 use crate::resource::id::Id;
 use crate::resource::{Key, Object, index, resource, unique, yes};
 use crate::time::Timestamp;
@@ -23,12 +24,19 @@ pub struct User {
     pub presence: Option<Presence>,
     /// Access to the identity provider at which the user signed on, if it can be asked about the user.
     pub provider_access: Option<ProviderAccess>,
+    #[serde(default, skip_serializing_if = "Account::is_default")]
+    pub account: Account,
 }
 
 impl User {
-    /// Returns `true` if none of the user's credentials is valid, because the user was removed.
+    pub fn new(id: Id, name: &str) -> Self {
+        let (name, nicknames, account) = (name.to_owned(), Object::new(), Account::default());
+        Self { id, name, is_service: false, nicknames, presence: None, provider_access: None, account }
+    }
+
+    /// Returns `true` if none of the user's credentials is valid, because the user was disabled or removed.
     pub fn is_locked_out(&self) -> bool {
-        self.presence == Some(Presence::Removed)
+        self.presence == Some(Presence::Removed) || self.account.block.is_some()
     }
 }
 
@@ -56,6 +64,8 @@ resource!(User: "users", |user| { name: Text }, [unique(&["name"])]);
 
 /// Marks a stored hash. Tokens themselves are hexadecimal.
 const TOKEN_HASH_PREFIX: &str = "sha256:";
+/// Key of a token's metadata. It is left out for the first generation.
+const SESSION_GENERATION: &str = "session_generation";
 
 /// An access token. The store has its hash, or the token itself if a node of an earlier release created it.
 #[derive(Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -86,6 +96,17 @@ impl Token {
             forms.push(token.into());
         }
         forms
+    }
+
+    /// Returns the [`Account::session_generation`] in which the token is valid.
+    pub fn generation(&self) -> u64 {
+        self.metadata.get(SESSION_GENERATION).and_then(serde_json::Value::as_u64).unwrap_or_default()
+    }
+
+    pub fn set_generation(&mut self, generation: u64) {
+        if generation != self.generation() {
+            self.metadata.insert(SESSION_GENERATION.to_owned(), generation.into());
+        }
     }
 
     /// Returns the token as it is stored.

@@ -1,12 +1,16 @@
 //! Users: who they are, which roles they have, and what these roles give them.
 
+mod accounts;
 mod checks;
+pub(super) mod last_admin;
+mod names;
 mod overview;
+mod passwords;
 
 use std::collections::{BTreeMap, HashSet};
 
 use api::users::{CheckOwnPermissions, CheckUserPermissions, GetUserOverview, ListUsers, User};
-use model::{ApiKey, AuditEntry, AuditEvent, AuditOutcome, Resource, RoleAssignment, Token};
+use model::{ApiKey, AuditEntry, AuditEvent, AuditOutcome, Block, Resource, RoleAssignment, Token};
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::texts;
@@ -14,7 +18,10 @@ use crate::http::{Handler, Page, RequestContext, Response, Result, Route, RouteA
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
-    routes_of![ListUsers, GetUserOverview, CheckOwnPermissions, CheckUserPermissions]
+    let mut routes = routes_of![ListUsers, GetUserOverview, CheckOwnPermissions, CheckUserPermissions];
+    routes.extend(accounts::routes());
+    routes.extend(passwords::routes());
+    routes
 }
 
 /// Maximum number of users with tokens or API keys that are found.
@@ -28,9 +35,14 @@ impl Handler for ListUsers {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<User>>> {
         let page = Page::new(&ctx, Self::query(&ctx)?, None)?;
         let mut users: BTreeMap<String, User> = BTreeMap::new();
+        let (file, mut removed) = (accounts::readable_file(&ctx).await.unwrap_or_default(), HashSet::new());
         for user in find_all::<model::User>(&ctx, Find::all()).await? {
             let (is_service, is_locked_out) = (user.is_service, user.is_locked_out());
-            users.insert(user.doc.name, User { is_service, is_locked_out, ..User::default() });
+            let account = Some(accounts::describe(&ctx, &user, &file));
+            if user.account.block == Some(Block::Removed) {
+                removed.insert(user.name.clone());
+            }
+            users.insert(user.doc.name, User { is_service, is_locked_out, account, ..User::default() });
         }
         for assignment in find_all::<RoleAssignment>(&ctx, Find::all().order(Order::Asc("role"))).await? {
             let RoleAssignment { user, role, .. } = assignment.doc;
@@ -43,6 +55,8 @@ impl Handler for ListUsers {
         for (member, role) in auth::rbac::teams::named_members(&auth::rbac::stored_teams(&**store).await?) {
             users.entry(member.to_owned()).or_default().roles.push(role);
         }
+        // A removed user is shown while definitions still name them.
+        users.retain(|name, user| !user.roles.is_empty() || !removed.contains(name));
         let valid = Find::filter(Condition::Gt("expiry", ctx.services().now().into()));
         let with_session = store.distinct(Token::COLLECTION, "user", &valid, MAX_USERS).await?;
         let with_key = store.distinct(ApiKey::COLLECTION, "user", &Find::all(), MAX_USERS).await?;
@@ -60,6 +74,7 @@ impl Handler for ListUsers {
         let complete = |(name, user): (String, User)| User {
             has_sessions: with_session.contains(&name),
             has_api_keys: with_key.contains(&name),
+            account: user.account.or_else(|| Some(accounts::describe(&ctx, &accounts::unseen(&ctx, &name), &file))),
             name,
             ..user
         };

@@ -3,7 +3,7 @@
 mod roles;
 
 use anyhow::Result;
-use model::{ApiKey, User};
+use model::{ApiKey, Block, User};
 use store::{Query, StoreExt};
 
 use crate::Importer;
@@ -20,6 +20,13 @@ impl Importer {
             let Some(mut user) = self.convert::<User>(USERS, row) else { continue };
             if let Some(here) = self.store().find_first::<User>(&Query::eq("name", user.name.as_str())).await? {
                 user.presence = here.presence;
+                user.account = here.account.clone();
+                if here.account.is_managed && here.id != user.id && here.account.block.is_none() {
+                    user.account.set_block(Block::Disabled);
+                    let advice = "a user who was added here has the same name, and would get this user's roles and \
+                                  keys; if they are the same person, run `st2 user enable`";
+                    self.report.list("disabled", USERS, user.name.clone(), advice.to_owned());
+                }
                 user.provider_access = here.doc.provider_access;
             }
             self.put(USERS, user, true).await?;

@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 use tokio::sync::Semaphore;
 
 use super::hashes::{is_known, verify};
-use super::{AuthBackend, AuthenticatedUser, BackendError, Result};
+use super::{AuthBackend, AuthenticatedUser, BackendError, FileUsers, Result};
 use crate::TtlCache;
 
 /// Time for which a password is not hashed again.
@@ -125,6 +125,18 @@ impl AuthBackend for HtpasswdBackend {
         let text = self.read().await?;
         let known: HashSet<&str> = lines(&text).map(|(name, _)| name).collect();
         Ok(Some(users.iter().filter(|user| known.contains(user.as_str())).cloned().collect()))
+    }
+
+    async fn file_users(&self) -> Result<Option<FileUsers>> {
+        if !tokio::fs::try_exists(&self.path).await.unwrap_or(true) {
+            return Ok(Some(FileUsers::new()));
+        }
+        let stamp = |hash: &str| {
+            let [a, b, c, d, ..]: [u8; 32] = Sha256::digest(hash).into();
+            u32::from_be_bytes([a, b, c, d])
+        };
+        let text = self.read().await?;
+        Ok(Some(lines(&text).map(|(name, hash)| (name.to_owned(), stamp(hash))).collect()))
     }
 }
 

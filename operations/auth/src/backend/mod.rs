@@ -4,8 +4,9 @@ mod hashes;
 pub mod htpasswd;
 pub mod ldap;
 pub mod program;
+pub mod stored;
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::fmt::Debug;
 
 use async_trait::async_trait;
@@ -50,7 +51,15 @@ pub trait AuthBackend: Debug + Send + Sync {
     async fn find_users(&self, _users: &[String]) -> Result<Option<HashSet<String>>> {
         Ok(None)
     }
+
+    /// Returns the users of the password file; `None` if the backend has none.
+    async fn file_users(&self) -> Result<Option<FileUsers>> {
+        Ok(None)
+    }
 }
+
+/// The users of a password file, each with a stamp that changes with the user's hash.
+pub type FileUsers = HashMap<String, u32>;
 
 pub type Result<T, E = BackendError> = std::result::Result<T, E>;
 

@@ -9,6 +9,7 @@ use model::{AppliedManifest, GroupMapping, Id, Resource, Role, RoleAssignment, T
 use store::{Batch, Query, Store, StoreError, StoreExt};
 
 use super::definitions::{Definitions, UserFile, check};
+use super::shares::shared_action;
 use super::teams::{check_released_packs, check_teams, group_assignments};
 use super::{DefinitionError, SYSTEM_ADMIN, SYSTEM_ROLES, stored_teams};
 
@@ -47,7 +48,7 @@ pub async fn ensure_system_roles(store: &dyn Store) -> Result<(), StoreError> {
 }
 
 /// Replaces roles, local assignments and mappings by those of the definitions, and updates the users that they define.
-/// Assignments that come from groups stay.
+/// Assignments that come from groups stay, and so do direct ones as long as their role does.
 pub async fn apply(store: &dyn Store, definitions: &Definitions) -> Result<Applied, ApplyError> {
     apply_to_version(store, definitions, None).await
 }
@@ -138,8 +139,15 @@ async fn plan(store: &dyn Store, definitions: &Definitions) -> Result<(Batch, Ap
     });
     (done.roles_changed, done.roles_removed) = replace(old, roles, &mut batch);
 
-    let old = store.find_all::<RoleAssignment>(&Query::all()).await?.into_iter().filter(|row| !row.is_remote);
-    (done.assignments_added, done.assignments_removed) = replace(old, wanted_assignments(definitions), &mut batch);
+    let has_role = |row: &RoleAssignment| {
+        SYSTEM_ROLES.contains(&row.role.as_str())
+            || shared_action(row).is_some()
+            || definitions.roles.iter().any(|file| file.enabled && file.name == row.role)
+    };
+    let mut old = store.find_all::<RoleAssignment>(&Query::all()).await?;
+    old.retain(|row| if row.is_direct() { !has_role(&row.doc) } else { !row.is_remote });
+    (done.assignments_added, done.assignments_removed) =
+        replace(old.into_iter(), wanted_assignments(definitions), &mut batch);
 
     let old = store.find_all::<GroupMapping>(&Query::all()).await?.into_iter();
     let mappings = definitions.mappings.iter().map(|file| GroupMapping {
@@ -230,6 +238,7 @@ fn defined_user(file: &UserFile, stored: Option<&Versioned<User>>) -> User {
         nicknames: noted.chain(nicknames).collect(),
         presence: stored.and_then(|user| user.presence),
         provider_access: stored.and_then(|user| user.provider_access.clone()),
+        account: stored.map(|user| user.account.clone()).unwrap_or_default(),
     }
 }
 

@@ -21,6 +21,8 @@ use sha2::Sha256;
 
 /// Prefix of these tokens. StackStorm's own tokens are 32 hex digits.
 pub const PREFIX: &str = "sqat1.";
+/// The user of the tokens that commands on a node's host use.
+pub const OPERATOR: &str = "operator";
 
 const SECRET_BYTES: usize = 32;
 
@@ -100,7 +102,7 @@ impl ActionTokens {
 
     /// Issues a token for an operator: a person who can read the secret on the node's host.
     pub fn issue_operator(&self, now: Timestamp, ttl: Duration) -> String {
-        let (execution, user, expiry) = (Id::fresh(now), "operator".to_owned(), now.saturating_add(ttl));
+        let (execution, user, expiry) = (Id::fresh(now), OPERATOR.to_owned(), now.saturating_add(ttl));
         self.sign(&ActionToken { execution, user, expiry, operator: true, permissions: None })
     }
 

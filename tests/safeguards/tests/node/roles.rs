@@ -172,6 +172,7 @@ fn gateway_options(services: Arc<Services>, access: Access) -> GatewayOptions {
             access,
             sync_groups: false,
             sso: None,
+            reserved_names: Vec::new(),
         },
         action_tokens: ActionTokens::new(TOKEN_SECRET),
         allow_origin: Vec::new(),
