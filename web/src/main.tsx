@@ -7,7 +7,7 @@ import "./frame/theme.ts";
 
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { RouterProvider } from "@tanstack/react-router";
-import { StrictMode } from "react";
+import { lazy, StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { ApiError, whenUnauthorized } from "./api/request.ts";
 import { prefetchResult } from "./execution/prefetchResult.ts";
@@ -45,12 +45,21 @@ const execution = /^\/executions\/(\w+)$/.exec(location.pathname)?.[1];
 const { show, task } = parseRunSearch(Object.fromEntries(new URLSearchParams(location.search)));
 if (execution && show === "result") void prefetchResult(client, task ?? execution);
 
+// The router's pages all need a session.
+const SetPasswordPage = lazy(async () => ({
+  default: (await import("./access/accounts/SetPasswordPage.tsx")).SetPasswordPage,
+}));
+
 const app = document.getElementById("app");
 if (app) {
   createRoot(app).render(
     <StrictMode>
       <QueryClientProvider client={client}>
-        <RouterProvider router={createAppRouter()} />
+        {location.pathname === "/set-password" ? (
+          <SetPasswordPage />
+        ) : (
+          <RouterProvider router={createAppRouter()} />
+        )}
       </QueryClientProvider>
     </StrictMode>,
   );

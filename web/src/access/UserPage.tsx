@@ -3,12 +3,14 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
-import { describeRole, isMembership } from "../teams.ts";
+import { describeRole, isMembership, isShare } from "../teams.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
-import { WithoutRoles } from "./Header.tsx";
+import { Account } from "./accounts/Account.tsx";
+import { AssignRole, Unassign } from "./DirectRoles.tsx";
 import { Permissions } from "./Permissions.tsx";
 import { assignmentsQuery, teamsQuery } from "./queries.ts";
+import { RbacOffer } from "./RbacSwitch.tsx";
 import { Sessions } from "./Sessions.tsx";
 
 const route = getRouteApi("/access/users/$name");
@@ -48,7 +50,8 @@ export function UserPage(): ReactNode {
           )}
         </p>
       </header>
-      <WithoutRoles />
+      <RbacOffer />
+      <Account key={`account of ${name}`} name={name} />
       <Teams user={name} />
       <Roles user={name} isAdmin={user.isAdmin} />
       {user.isAdmin && <Permissions key={name} user={name} />}
@@ -94,7 +97,7 @@ function Roles({ user, isAdmin }: { user: string; isAdmin: boolean }): ReactNode
       <ul>
         {assignments.data?.map(({ id, role, source, is_remote }) => (
           <li key={id}>
-            {isAdmin && !isMembership(role) ? (
+            {isAdmin && !isMembership(role) && !isShare(role) ? (
               <Link to="/access/roles" search={{ q: role }}>
                 {role}
               </Link>
@@ -102,11 +105,14 @@ function Roles({ user, isAdmin }: { user: string; isAdmin: boolean }): ReactNode
               describeRole(role)
             )}{" "}
             <span className="quiet-text">
-              {is_remote ? "through a group, from" : "from"} {source || "the API"}
-            </span>
+              {is_remote && "through a group, "}
+              {source === "direct" ? "assigned directly" : `from ${source || "the API"}`}
+            </span>{" "}
+            {isAdmin && source === "direct" && <Unassign id={id} user={user} role={role} />}
           </li>
         ))}
       </ul>
+      {isAdmin && <AssignRole key={user} user={user} />}
     </section>
   );
 }

@@ -7,8 +7,10 @@ import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
 import { hasWords } from "../ui/words.ts";
-import { Header, WithoutRoles } from "./Header.tsx";
+import { AddUser } from "./accounts/AddUser.tsx";
+import { Header } from "./Header.tsx";
 import { usersQuery } from "./queries.ts";
+import { RbacOffer } from "./RbacSwitch.tsx";
 
 const route = getRouteApi("/access/users");
 
@@ -31,13 +33,14 @@ export function UsersPage(): ReactNode {
           onChange={q => void navigate({ search: { q }, replace: true })}
         />
       </Header>
-      <WithoutRoles />
+      <RbacOffer />
+      {users.data && <AddUser />}
       {users.isPending && <Skeleton />}
       {users.error && <Failure error={users.error} retry={users.refetch} />}
       {users.data === null && <Notice title="Upgrade this node to list users" />}
       {users.data && found.length === 0 && (
         <Notice title={`No users match "${text}"`}>
-          <p>Users appear here when they first sign in or are assigned a role.</p>
+          <p>Users appear here when they are added, first sign in, or are assigned a role.</p>
           <Link className="button" to="/access/users">
             Clear search
           </Link>
@@ -77,7 +80,8 @@ export function UsersPage(): ReactNode {
 
 function stateOf(user: ListedUser): string {
   const words = [
-    user.is_locked_out && "removed and locked out",
+    user.account?.status === "invited" && (user.account.link_expires_at ? "invited" : "invitation expired"),
+    user.is_locked_out && (user.account?.status === "disabled" ? "disabled" : "removed and locked out"),
     user.is_service && "service account",
     user.has_sessions && "signed in",
     user.has_api_keys && "has API keys",

@@ -85,7 +85,7 @@ function Settings(): ReactNode {
         </select>
       </label>
       <Link to="/access/users/$name" params={{ name: user.name }}>
-        Your roles and sessions
+        Your password, roles and sessions
       </Link>
       <a href="/docs" target="_blank" rel="noreferrer">
         API reference
