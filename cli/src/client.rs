@@ -70,9 +70,24 @@ impl Client {
 
     /// Like [`Client::send`], but with another credential than the command's.
     pub async fn send_as(&self, request: AnyRequest, credential: Option<Credential>) -> Result<Response> {
-        let (api, service) = (self.api()?, request.service());
         // the requests to the authentication service contain tokens, and so do its responses
-        if self.settings.debug && service == Service::Api {
+        let is_confidential = request.service() == Service::Auth;
+        self.exchange(request, credential, is_confidential).await
+    }
+
+    /// Like [`Client::send`], but `--debug` shows neither the request nor a successful response.
+    pub async fn send_confidential(&self, request: impl Into<AnyRequest>) -> Result<Response> {
+        self.exchange(request.into(), self.credential(), true).await
+    }
+
+    async fn exchange(
+        &self,
+        request: AnyRequest,
+        credential: Option<Credential>,
+        is_confidential: bool,
+    ) -> Result<Response> {
+        let (api, service) = (self.api()?, request.service());
+        if self.settings.debug && service == Service::Api && !is_confidential {
             print_line(&format!("# -------- begin request ----------\n{}", api.curl(&request)));
         }
         let outcome = api.send(&request, credential.as_ref()).await;
@@ -80,7 +95,7 @@ impl Client {
             self.is_unauthorized.set(service == Service::Api && rejection.status == 401);
         }
         let response = outcome.map_err(|error| self.explain(error, service, &api.url(&request)))?;
-        self.debug_response(if service == Service::Auth { "(not shown)" } else { response.text() });
+        self.debug_response(if is_confidential { "(not shown)" } else { response.text() });
         Ok(response)
     }
 

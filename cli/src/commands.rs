@@ -4,14 +4,15 @@ use crate::args::{self, flag, option};
 use crate::command::Command;
 use crate::resources::{Resource, find};
 use crate::{
-    actions, aliases, api_keys, apply, executions, inquiries, keys, outbox, packs, pools, resource_commands, routes,
-    rules, run_action, schedules, sensors, service_registry, session, teams, trace, triggers, webhooks, workflows,
+    actions, aliases, api_keys, apply, executions, inquiries, keys, outbox, packs, pools, rbac, resource_commands,
+    routes, rules, run_action, schedules, sensors, service_registry, session, shares, teams, trace, triggers, users,
+    webhooks, workflows,
 };
 
 /// The commands of the first level, in the order in which help lists them.
 const NAMES: &str = "run action action-alias auth login logout whoami apikey audit execution inquiry key pack policy \
                      policy-type rule route webhook timer schedule runner sensor trace trigger trigger-instance rule-enforcement \
-                     workflow service-registry role role-assignment team pool outbox apply";
+                     workflow service-registry user rbac role role-assignment team pool outbox apply";
 
 /// Returns a command of the first level. Only this one is created, because creating all of them would slow each call
 /// down.
@@ -24,6 +25,8 @@ pub fn command(name: &str) -> Option<Command> {
         "logout" => session::logout_command(),
         "whoami" => session::whoami_command(),
         "workflow" => Command::group("workflow", "Check workflow definitions", workflows::commands()),
+        "rbac" => Command::group("rbac", "Turn on role-based access control, and assign roles", rbac::commands()),
+        "user" => Command::group("user", "Manage users and passwords", users::commands()),
         "team" => Command::group("team", "Manage teams", teams::commands()),
         "outbox" => Command::group("outbox", "Manage messages that haven't arrived", outbox::commands()),
         "schedule" => Command::group("schedule", "Show and run scheduled jobs", schedules::commands()),
@@ -36,7 +39,7 @@ pub fn command(name: &str) -> Option<Command> {
 fn resource_group(resource: &'static Resource) -> Command {
     let mut commands = resource_commands::commands(resource);
     commands.extend(match resource.name {
-        "action" => actions::commands(),
+        "action" => actions::commands().into_iter().chain(shares::commands()).collect(),
         "action-alias" => aliases::commands(),
         "apikey" => api_keys::commands(),
         "execution" => executions::commands(),

@@ -129,7 +129,12 @@ impl Settings {
         let over_tls =
             [&self.auth_url, &self.api_url, &self.stream_url].into_iter().find(|url| url.starts_with("https:"));
         if let (Some(url), Verify::Off, false) = (over_tls, &self.verify, silent) {
-            warnings.push(format!("the certificate of {url} is not verified: use --cacert yes to verify it"));
+            warnings.push(format!(
+                "the certificate of {url} is not verified, so an impostor could read your password or token. To verify \
+                 it, use --cacert yes, or set \"cacert = yes\" under [general] in {}. For a private certificate \
+                 authority, give its file instead of \"yes\".",
+                self.file_path.display()
+            ));
         }
         let secrets = ["password", "api_key", "basic_auth"];
         let has_secrets = secrets.into_iter().any(|option| self.file.get("credentials", option).is_some());

@@ -101,6 +101,15 @@ fn readable_password_file_causes_a_warning() {
 }
 
 #[test]
+fn login_warns_of_an_unverified_certificate_before_the_password() {
+    let home = tempfile::tempdir().unwrap();
+    let words = ["--cacert", "yes", "--auth-url", "https://127.0.0.1:1", "login", "ana"];
+    let printed = run(home.path(), &server(), &words[2..]);
+    assert!(printed.split_once("Password: ").unwrap().0.contains("\"cacert = yes\" under [general]"), "{printed}");
+    assert!(!run(home.path(), &server(), &words).contains("not verified"));
+}
+
+#[test]
 fn logout_ends_the_token_and_deletes_it_and_the_password() {
     let home = tempfile::tempdir().unwrap();
     let server = Server::start(|request, before| match request.line.as_str() {

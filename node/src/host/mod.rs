@@ -6,6 +6,7 @@ mod doctor;
 #[cfg(feature = "mongodb")]
 mod import;
 mod purge;
+mod reset_password;
 mod secrets;
 mod self_check;
 mod service;
@@ -42,6 +43,8 @@ pub enum HostCommand {
     },
     /// Delete old history before its retention time is over.
     Purge(purge::PurgeArguments),
+    /// Print a single-use link that sets a user's password, and enable the user. The node must be running.
+    ResetPassword(reset_password::ResetArguments),
     /// Change the key that encrypts secrets.
     #[command(subcommand)]
     Secrets(SecretsCommand),
@@ -90,6 +93,7 @@ pub async fn run(command: HostCommand) -> Result<()> {
         HostCommand::SelfCheck { node } => self_check::run(&node).await,
         HostCommand::Doctor { node } => doctor::run(&node).await,
         HostCommand::Purge(arguments) => purge::run(&arguments).await,
+        HostCommand::ResetPassword(arguments) => reset_password::run(&arguments).await,
         HostCommand::Secrets(SecretsCommand::Rotate { node }) => secrets::rotate(&node).await,
         #[cfg(feature = "mongodb")]
         HostCommand::Import(arguments) => import::run(&arguments).await,
