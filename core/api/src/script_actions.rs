@@ -93,7 +93,7 @@ pub enum ScriptParameterType {
     File,
 }
 
-/// What saving a script as an action would write.
+/// The files that saving a script as an action would write.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct ScriptPreview {
     /// Empty if there are errors.

@@ -20,7 +20,7 @@ pub struct AddArguments {
     /// Name that people see in the web UI.
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
-    /// What the action does.
+    /// Description of the action.
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
     /// A parameter, which the script gets as the variable $NAME in upper case; may be repeated.

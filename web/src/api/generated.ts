@@ -6609,7 +6609,7 @@ export interface components {
         };
         /** @enum {string} */
         ScriptParameterType: "string" | "integer" | "number" | "boolean" | "secret" | "file";
-        /** @description What saving a script as an action would write. */
+        /** @description The files that saving a script as an action would write. */
         ScriptPreview: {
             /** @description Empty if there are errors. */
             files: components["schemas"]["ScriptFile"][];
