@@ -177,6 +177,17 @@ pub struct RuleTrials {
     pub next_times: Option<Vec<Timestamp>>,
     /// Number of rules that the caller may not view; only if all rules were tried.
     pub hidden: Option<u64>,
+    /// Why a tick couldn't start the action now; only for a submitted `rule` with a timer and without flow control.
+    pub tick_failure: Option<TickFailure>,
+}
+
+/// Reason why the rule of a timer can't start its action.
+#[skip_serializing_none]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct TickFailure {
+    pub reason: String,
+    /// The action's parameter that is invalid or missing, if it is known.
+    pub parameter: Option<String>,
 }
 
 /// Dry run of a rule on one trigger instance.

@@ -7,7 +7,7 @@ use api::rules::{RuleTrial, RuleTrialInput, RuleTrials, TryRules};
 use auth::{Permission, Target};
 use domain::rules::draft;
 use domain::rules::flow_control::replay::replay;
-use domain::rules::trials::{Trial, TriedRule, try_rules};
+use domain::rules::trials::{Trial, TriedRule, try_rules, try_tick};
 use model::{AuditEvent, Object, Rule, Trigger, TriggerInstance};
 use serde::Serialize;
 use serde_json::Value;
@@ -100,7 +100,10 @@ async fn try_draft(
         require_action(ctx, &input.rule.action.reference)?;
     }
     let (rule, trigger) = draft(services, &input, old.as_ref().map(|old| &old.doc)).await?;
-    try_one(ctx, Arc::new(rule), &trigger, instance.as_ref(), options).await
+    // With flow control, templates have variables that only a replay provides.
+    let is_plain_schedule = trigger.is_timer() && rule.flow.is_empty() && !rule.action.reference.is_empty();
+    let tick_failure = if is_plain_schedule { try_tick(services, &rule).await? } else { None };
+    Ok(RuleTrials { tick_failure, ..try_one(ctx, Arc::new(rule), &trigger, instance.as_ref(), options).await? })
 }
 
 /// Tries a rule as it is stored. The caller only has to be allowed to view it.
@@ -168,7 +171,7 @@ async fn try_one(
     }
     answer.add(&rules[0], trials).await?;
     let next_times = next_times(trigger, services.now()).take(NEXT_TIMES).collect();
-    Ok(RuleTrials { trials: answer.trials, next_times: Some(next_times), hidden: None })
+    Ok(RuleTrials { trials: answer.trials, next_times: Some(next_times), hidden: None, tick_failure: None })
 }
 
 /// Returns `true` if no further trial should wait in memory for the replay.
@@ -197,7 +200,7 @@ async fn try_all(ctx: &RequestContext, instance: &TriggerInstance, options: Opti
         }
         answer.add(tried, vec![trial]).await?;
     }
-    Ok(RuleTrials { trials: answer.trials, next_times: None, hidden: Some(hidden) })
+    Ok(RuleTrials { trials: answer.trials, next_times: None, hidden: Some(hidden), tick_failure: None })
 }
 
 /// Trials as a response shows them.

@@ -79,10 +79,9 @@ async fn an_unsaved_rule_is_tried_on_the_events_that_came() {
     assert_eq!(server.post("/v1/rules/try", json!({"ref": "acme.new"})).await.status, 404);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_timers_next_times_are_told() {
-    let server = Server::start().await;
-    prepare(&server).await;
+/// Adds a type of timers, and returns an unsaved rule that uses it.
+async fn hourly_rule(server: &Server) -> Value {
+    prepare(server).await;
     let timer = json!({
         "id": Id::of_content(b"timer"), "uid": "trigger_type:core:st2.IntervalTimer", "ref": "core.st2.IntervalTimer",
         "pack": "core", "name": "st2.IntervalTimer",
@@ -90,6 +89,32 @@ async fn a_timers_next_times_are_told() {
     server.insert(&serde_json::from_value::<TriggerType>(timer).unwrap()).await;
     let mut hourly = rule("hourly", json!({}));
     hourly["trigger"] = json!({"type": "core.st2.IntervalTimer", "parameters": {"unit": "hours", "delta": 1}});
+    hourly
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_schedule_is_tried_without_any_event() {
+    let server = Server::start().await;
+    let mut hourly = hourly_rule(&server).await;
+    for (parameters, invalid) in [
+        (json!({"who": "{{ trigger.executed_at }}"}), None),
+        (json!({}), Some("who")),
+        (json!({"who": "ana", "floor": "cellar"}), Some("floor")),
+    ] {
+        hourly["action"]["parameters"] = parameters;
+        let tried = try_rule(&server, json!({"rule": hourly})).await;
+        assert_eq!(tried["tick_failure"]["parameter"].as_str(), invalid, "{tried}");
+        assert_eq!(tried["tick_failure"]["reason"].is_string(), invalid.is_some(), "{tried}");
+    }
+    for list in ["/v1/rules", "/v1/executions", "/v1/triggerinstances"] {
+        assert_eq!(server.get(list).await.json(), json!([]), "{list}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_timers_next_times_are_told() {
+    let server = Server::start().await;
+    let hourly = hourly_rule(&server).await;
     let tried = try_rule(&server, json!({"rule": hourly})).await;
     assert_eq!((tried["next_times"].as_array().unwrap().len(), &tried["trials"]), (5, &json!([])));
 

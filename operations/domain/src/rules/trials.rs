@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
-use api::rules::{TrialDecision, TrialResult, TriedCriterion};
+use api::rules::{TickFailure, TrialDecision, TrialResult, TriedCriterion};
 use expr::criteria::{CompiledCriteria, CriterionVerdict, Element, MatchError, MatchInput, MatchOutcome, Selector};
 use model::rule::key::EventRef;
-use model::{Object, Rule, TriggerInstance};
+use model::trigger::timer;
+use model::{Id, Object, Rule, TriggerInstance};
 
 use crate::executions::show::mask::ExecutionMask;
-use crate::executions::{AdmittedExecution, RuleFiring};
+use crate::executions::{AdmittedExecution, RuleFiring, admit};
 use crate::rules::matching::{Audience, execution_request, prepare_execution, with_payload};
-use crate::triggers::mask_credentials;
-use crate::{Result, Services};
+use crate::triggers::{mask_credentials, pending_instance};
+use crate::{DomainError, Result, Services};
 
 /// A rule, stored or not, with its criteria compiled.
 #[derive(Debug)]
@@ -114,6 +115,20 @@ pub async fn try_rules(services: &Services, rules: &[TriedRule], instance: &Trig
         });
     }
     Ok(trials)
+}
+
+/// Returns why a tick at this moment couldn't start the action of a timer's rule, whatever its criteria say. This checks
+/// a new schedule, which has no events to be tried on.
+pub async fn try_tick(services: &Services, rule: &Rule) -> Result<Option<TickFailure>> {
+    let now = services.now();
+    let tick = pending_instance(services, Id::fresh(now), &rule.trigger, timer::payload(now), now, None);
+    let (reason, parameter) = match admit(services, execution_request(services, rule, &tick).into()).await {
+        Ok(admitted) => (admitted.failure().map(str::to_owned), None),
+        Err(error @ DomainError::Store(_)) => return Err(error),
+        Err(DomainError::InvalidField { field, text }) => (Some(text), Some(field)),
+        Err(error) => (Some(error.to_string()), None),
+    };
+    Ok(reason.map(|reason| TickFailure { reason, parameter }))
 }
 
 /// Prepares an execution. Returns whether the rule fires or fails, why it fails, and the parameters.
