@@ -34,6 +34,7 @@ const GENERAL = [
   "rule_enforcement_list",
   "rule_list",
   "sensor_type_list",
+  "stream_view",
   "timer_list",
   "trigger_list",
 ] as const;

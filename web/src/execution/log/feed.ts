@@ -70,9 +70,13 @@ export class LogFeed {
     private readonly isOver: () => Promise<boolean>,
   ) {}
 
-  /** Opens the stream, unless all has come. */
-  open(): void {
+  /** Opens the stream, unless all has come. Without `canFollow`, it polls the stored output instead. */
+  open(canFollow = true): void {
     if (this.source || this.isComplete || this.isStopped || this.hasLater) return;
+    if (!canFollow) {
+      void this.recover();
+      return;
+    }
     const source = new EventSource(outputStreamAddress(this.output));
     this.source = source;
     let begin: OutputBeginEvent | undefined;
@@ -96,7 +100,7 @@ export class LogFeed {
     };
   }
 
-  /** Goes on after the stream was refused: users who may not follow it may still read what is stored. */
+  /** Goes on without a stream: users who may not follow it may still read what is stored. */
   private async recover(): Promise<void> {
     const { closed } = this;
     const isAllowed = await mayFollow();

@@ -1,6 +1,7 @@
 import { useQueryClient } from "@tanstack/react-query";
 import { useCallback, useEffect, useRef, useState } from "react";
 import type { Chunk, Output, Stream } from "../../api/output.ts";
+import { useCan } from "../../permissions.ts";
 import { isCompleted } from "../../status/status.ts";
 import { executionQuery, resultQuery } from "../queries.ts";
 import { EMPTY, type Log, LogFeed, type Place } from "./feed.ts";
@@ -19,9 +20,10 @@ export function useLog({ id, below, onlyErrors }: Output, isWanted: boolean): Fo
   const [log, setLog] = useState<Log>(EMPTY);
   const feed = useRef<LogFeed>(undefined);
   const [round, setRound] = useState(0);
+  const canFollow = useCan("stream_view");
   // biome-ignore lint/correctness/useExhaustiveDependencies: each round begins anew.
   useEffect(() => {
-    if (!isWanted) return;
+    if (!isWanted || canFollow === undefined) return;
     const readResult = async (): Promise<Chunk[]> =>
       below ? [] : chunksOf(await client.fetchQuery(resultQuery(id, "ended")).catch(() => null), onlyErrors);
     const isOver = async (): Promise<boolean> => {
@@ -33,7 +35,7 @@ export function useLog({ id, below, onlyErrors }: Output, isWanted: boolean): Fo
     // A browser has few connections to a host: hidden pages leave theirs to others.
     const update = (): void => {
       if (document.visibilityState === "hidden") current.close();
-      else current.open();
+      else current.open(canFollow);
     };
     setLog(EMPTY);
     update();
@@ -42,7 +44,7 @@ export function useLog({ id, below, onlyErrors }: Output, isWanted: boolean): Fo
       document.removeEventListener("visibilitychange", update);
       current.stop();
     };
-  }, [client, id, below, onlyErrors, isWanted, round]);
+  }, [client, id, below, onlyErrors, isWanted, canFollow, round]);
   const readEarlier = useCallback(async (until?: Place) => feed.current?.readEarlier(until), []);
   const showEnd = useCallback(() => setRound(round => round + 1), []);
   return { ...log, output: { id, below, onlyErrors }, readEarlier, showEnd };
