@@ -14,8 +14,9 @@ export async function copyText(text: string): Promise<boolean> {
   area.value = text;
   area.readOnly = true;
   area.className = "offscreen";
-  document.body.append(area);
   const focused = document.activeElement;
+  // Nothing outside of a modal dialog can be selected.
+  ([...document.querySelectorAll("dialog:modal")].at(-1) ?? document.body).append(area);
   area.select();
   const copied = document.execCommand("copy");
   area.remove();

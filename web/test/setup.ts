@@ -13,8 +13,20 @@ declare module "vitest" {
   }
 }
 
-/** Starts a node with the tests' pack. */
+async function provide(project: TestProject, base: string, password: string): Promise<void> {
+  project.provide("base", base);
+  project.provide("password", password);
+  project.provide("hasSessions", (await fetch(`${base}/auth/v1/session`)).ok);
+}
+
+/** Starts a node with the tests' pack, unless `SQUALL_TEST_URL` names an installation, which then serves its own UI. */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
+  const { SQUALL_TEST_URL: url, SQUALL_TEST_PASSWORD: password } = process.env;
+  if (url) {
+    if (!password) throw new Error("Set SQUALL_TEST_PASSWORD to the password of st2admin.");
+    await provide(project, new URL(url).origin, password);
+    return async () => {};
+  }
   const data = createData();
   let node: TestNode | undefined;
   let pages: Pages | undefined;
@@ -28,10 +40,7 @@ export default async function setup(project: TestProject): Promise<() => Promise
     const api = await login(node.base, PASSWORD);
     await run(api, "packs.load", { packs: ["acme"] });
     pages = await servePages(node.base);
-    const { base } = pages;
-    project.provide("base", base);
-    project.provide("password", PASSWORD);
-    project.provide("hasSessions", (await fetch(`${base}/auth/v1/session`)).ok);
+    await provide(project, pages.base, PASSWORD);
   } catch (error) {
     await stop();
     throw error;

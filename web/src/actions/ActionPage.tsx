@@ -5,10 +5,11 @@ import type { Action } from "../api/actions.ts";
 import { isForbidden } from "../api/every.ts";
 import { listExecutions } from "../api/executions.ts";
 import { namedParameters } from "../api/raw.ts";
+import { EditScriptLink } from "../authoring/EditScriptLink.tsx";
 import { executionQuery } from "../execution/queries.ts";
 import { fixedOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
-import { uidOf, useActionPermissions, useCan, useCanEdit, usePermissions } from "../permissions.ts";
+import { useActionPermissions, useCan, useCanEdit } from "../permissions.ts";
 import { ActionPolicies } from "../policies/ActionPolicies.tsx";
 import { PoolSelect } from "../pools/PoolSelect.tsx";
 import { ActionSchedules } from "../schedules/ActionSchedules.tsx";
@@ -29,6 +30,7 @@ import { toggleFavourite, useFavourites } from "./favourites.ts";
 import { actionQuery } from "./queries.ts";
 import { Source } from "./Source.tsx";
 import { Started } from "./Started.tsx";
+import { SetupButtons } from "./setup/SetupButtons.tsx";
 import { UsedBy } from "./UsedBy.tsx";
 import { useRun } from "./useRun.ts";
 import { useRunFields } from "./useRunFields.ts";
@@ -76,7 +78,8 @@ export function ActionPage(): ReactNode {
             <Icon name={canEdit ? "edit" : "workflows"} /> {canEdit ? "Edit" : "View workflow"}
           </Link>
         )}
-        {!isRunbook && permissions.canRun && !action.data.internal && <AddSchedule action={ref} />}
+        <EditScriptLink action={action.data} />
+        <SetupButtons action={action.data} canRun={permissions.canRun} />
         <p>{action.data.description}</p>
       </header>
       {!action.data.enabled && <Notice title="This action is disabled" />}
@@ -102,18 +105,6 @@ export function ActionPage(): ReactNode {
       </div>
       {!isRunbook && <Source action={action.data} />}
     </div>
-  );
-}
-
-function AddSchedule({ action }: { action: string }): ReactNode {
-  const rules = [action, "default.new"];
-  const allowed = usePermissions(rules.map(ref => ({ permission: "rule_create", uid: uidOf("rule", ref) })));
-  return (
-    allowed?.includes(true) && (
-      <Link className="button" to="/rules/new" search={{ type: "core.st2.CronTimer", action }}>
-        <Icon name="clock" /> Add schedule
-      </Link>
-    )
   );
 }
 

@@ -34,9 +34,9 @@ export function RulePage(): ReactNode {
   );
 }
 
-/** The editor for a new rule. The address may name its trigger and its action. */
+/** The editor for a new rule. The address may name its trigger. */
 export function NewRulePage(): ReactNode {
-  const { as, trigger: ref, type: typeRef = "", action = "" } = newRoute.useSearch();
+  const { as, trigger: ref, type: typeRef = "" } = newRoute.useSearch();
   const zone = useZone();
   const navigate = newRoute.useNavigate();
   const trigger = useQuery({
@@ -50,10 +50,10 @@ export function NewRulePage(): ReactNode {
     const { type = typeRef, parameters = initial } = trigger.data ?? {};
     const rule = newRule(preferredPack());
     return {
-      rule: { ...rule, trigger: { type, parameters }, action: { ...rule.action, ref: action } },
+      rule: { ...rule, trigger: { type, parameters } },
       tag: null,
     };
-  }, [trigger.data, typeRef, action, zone]);
+  }, [trigger.data, typeRef, zone]);
   if (trigger.error) return <Failure error={trigger.error} retry={trigger.refetch} />;
   if (trigger.isPending) return <Skeleton />;
   return (

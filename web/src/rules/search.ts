@@ -16,11 +16,10 @@ export interface NewRuleSearch extends RuleSearch {
   trigger?: string;
   /** Ref of a trigger type, instead of a trigger. */
   type?: string;
-  action?: string;
 }
 
 export function parseNewRuleSearch(search: Record<string, unknown>): NewRuleSearch {
-  const given = ["trigger", "type", "action"].filter(name => search[name]);
+  const given = ["trigger", "type"].filter(name => search[name]);
   return {
     ...parseRuleSearch(search),
     ...Object.fromEntries(given.map(name => [name, String(search[name])])),

@@ -21,7 +21,8 @@ export function Dialog({
       ref={dialog}
       className="dialog"
       aria-labelledby={id}
-      onClose={onClose}
+      // React also passes on the event of a dialog within this one.
+      onClose={event => event.target === dialog.current && onClose()}
       onClick={event => {
         if (event.target === dialog.current) onClose();
       }}

@@ -1,0 +1,49 @@
+import { getRouteApi, lazyRouteComponent } from "@tanstack/react-router";
+import { type ReactNode, Suspense } from "react";
+import type { Action } from "../../api/actions.ts";
+import { uidOf, usePermissions } from "../../permissions.ts";
+import { useSession } from "../../session.ts";
+import { Icon } from "../../ui/Icon.tsx";
+import type { SetupStep } from "../search.ts";
+
+const route = getRouteApi("/actions/$ref");
+const SetupDialog = lazyRouteComponent(() => import("./SetupDialog.tsx"), "SetupDialog");
+
+const BUTTONS = [
+  ["schedule", "clock", "Schedule"],
+  ["approval", "inquiries", "Require approval"],
+  ["share", "user", "Share"],
+] as const;
+
+/** Those of Schedule, Require approval and Share that the user may use, and the open dialog. */
+export function SetupButtons({ action, canRun }: { action: Action; canRun: boolean }): ReactNode {
+  const { open } = route.useSearch();
+  const navigate = route.useNavigate();
+  const { isAdmin } = useSession().user;
+  const [canAddPolicy, ...canAddRule] =
+    usePermissions([
+      { permission: "policy_create", uid: uidOf("policy", action.ref) },
+      ...[action.ref, "default.new"].map(ref => ({ permission: "rule_create", uid: uidOf("rule", ref) })),
+    ]) ?? [];
+  const isOffered = {
+    schedule: canRun && canAddRule.includes(true) && !action.internal,
+    approval: canAddPolicy,
+    share: isAdmin && !action.internal,
+  };
+  const show = (open?: SetupStep): void =>
+    void navigate({ search: old => ({ ...old, open }), replace: true });
+  return (
+    <>
+      {BUTTONS.filter(([step]) => isOffered[step]).map(([step, icon, name]) => (
+        <button key={step} type="button" className="button" onClick={() => show(step)}>
+          <Icon name={icon} /> {name}
+        </button>
+      ))}
+      <Suspense>
+        {open && isOffered[open] && (
+          <SetupDialog key={open} action={action} step={open} onClose={() => show()} />
+        )}
+      </Suspense>
+    </>
+  );
+}

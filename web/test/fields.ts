@@ -1,0 +1,17 @@
+import type { Locator } from "playwright-core";
+import { expect } from "vitest";
+
+/** Waits until a field is marked as invalid, and the text that belongs to it says why. */
+export async function expectInvalid(field: Locator, reason: RegExp): Promise<void> {
+  const explanation = () =>
+    field.evaluate(input => {
+      const ids = input.ariaInvalid === "true" ? input.getAttribute("aria-describedby") : null;
+      return (
+        ids
+          ?.split(" ")
+          .map(id => document.getElementById(id)?.textContent)
+          .join(" ") ?? ""
+      );
+    });
+  await expect.poll(explanation).toMatch(reason);
+}
