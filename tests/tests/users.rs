@@ -56,7 +56,7 @@ async fn users_are_managed_reset_and_restored_without_logging_secrets() -> Resul
     st2("auth bob", "hidden-by-bob")?;
     st2("user remove bob", "")?;
     let audit = admin.get("/v1/audit").await?.to_string();
-    assert!(audit.contains("/password_link/redeem"), "{audit}");
+    assert!(audit.contains("/password_link/redeem") && audit.contains("bob: disable"), "{audit}");
 
     st2("login ana -w", "hidden-by-ana")?;
     st2("user passwd --password-stdin", "hidden-by-ana\nhidden-by-ana-2\n")?;

@@ -141,12 +141,12 @@ impl Handler for UpdateAccount {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<UserAccount>> {
         let is_enabled = Self::body(&ctx)?.enabled;
+        ctx.audit.replace_resource(&format!("{}: {}", self.name, if is_enabled { "enable" } else { "disable" }));
         let file = readable_file(&ctx).await.unwrap_or_default();
         let mut user = to_change(&ctx, &self.name, &file).await?;
         if is_enabled {
             if user.doc.account.block.take().is_some() {
                 user = ctx.update(user).await?;
-                tracing::info!(user = user.name, by = ctx.identity.user, "the user was enabled");
             }
             return Response::json(&describe(&ctx, &user, &file));
         }
@@ -154,7 +154,6 @@ impl Handler for UpdateAccount {
         user.doc.account.set_block(Block::Disabled);
         batch.update(&user);
         commit(&ctx, batch, &user).await?;
-        tracing::info!(user = user.name, by = ctx.identity.user, "the user was disabled");
         with_rules(Response::json(&describe(&ctx, &user, &file))?, &ctx, &user.name).await
     }
 }

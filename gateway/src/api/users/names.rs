@@ -4,7 +4,7 @@ use auth::rbac::stored_teams;
 use auth::rbac::teams::named_members;
 use domain::access::action_token::OPERATOR;
 use http::StatusCode;
-use model::{ApiKey, Block, Execution, KeyValue, Resource, RoleAssignment, Rule, Scope, Token, User};
+use model::{ApiKey, Block, Execution, KeyValue, Principal, Resource, RoleAssignment, Rule, Scope, Token, User};
 use store::{Condition, Query as Find};
 
 use super::MAX_USERS;
@@ -45,7 +45,10 @@ pub(super) fn taken(name: &str, reason: &str) -> ApiError {
 async fn find_holder(ctx: &RequestContext, name: &str) -> Result<Option<&'static str>> {
     let (services, auth) = (ctx.services(), &ctx.gateway.options.auth);
     let is_same = |other: &String| other.to_lowercase() == name;
-    if name == OPERATOR || is_same(&services.settings.system_user) || auth.reserved_names.iter().any(is_same) {
+    if [OPERATOR, Principal::SENSOR_USER].contains(&name)
+        || is_same(&services.settings.system_user)
+        || auth.reserved_names.iter().any(is_same)
+    {
         return Ok(Some("Squall uses it for its own work"));
     }
     match find_user(services, name).await?.map(|user| user.account.block) {
