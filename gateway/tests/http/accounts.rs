@@ -190,18 +190,8 @@ async fn new_user_gets_no_name_of_another_identity() {
     define(&server, json!({"assignments": admins(&["assigned"]), "teams": teams})).await;
     let key = json!({"id": Id::of_content(b"k"), "uid": "k", "name": "keeper:k", "value": "v", "scope": "st2kv.user"});
     server.insert(&serde_json::from_value::<KeyValue>(key).unwrap()).await;
-    let taken = [
-        "st2admin",
-        "filed",
-        "seen",
-        "stanley",
-        "operator",
-        "sensors_container",
-        "chat",
-        "assigned",
-        "member",
-        "keeper",
-    ];
+    let taken =
+        ["st2admin", "filed", "seen", "stanley", "operator", "sensor_service", "chat", "assigned", "member", "keeper"];
     let invalid = ["", "Ana", "team:db", "a b", "..", "jörg", "a/b"];
     for (names, status) in [(&taken[..], 409), (&invalid[..], 400)] {
         for name in names {
