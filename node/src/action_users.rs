@@ -17,6 +17,8 @@ pub struct ActionUsers {
     /// Says for `/healthz/ready` whether actions can read the node's secrets and each other's tokens; `None` if this node
     /// runs none.
     pub summary: Option<String>,
+    /// Some actions or sensors run as the node's own user.
+    pub has_node_user: bool,
 }
 
 impl ActionUsers {
@@ -47,7 +49,7 @@ impl ActionUsers {
             ("sensors.user", sensors.as_ref()),
         ];
         let users = names.map(|(_, name)| name.and_then(other));
-        if config.rbac.enable && config.system.user_required != Some(false) {
+        if config.rbac.enable == Some(true) && config.system.user_required != Some(false) {
             ensure!(
                 is_root,
                 "with RBAC, actions and sensors must not run as the user of this node, who can read its secrets. Start \
@@ -70,8 +72,9 @@ impl ActionUsers {
             (true, false) => "ok, but they can read each other's environment, with their tokens",
             (false, _) => "ok, but some run as the node's own user: they can read its secrets and each other's tokens",
         };
+        let has_node_user = users.iter().any(Option::is_none);
         let [_, python_user, _] = users;
-        Ok(Self { python, sensors, python_user, summary: Some(summary.to_owned()) })
+        Ok(Self { python, sensors, python_user, summary: Some(summary.to_owned()), has_node_user })
     }
 }
 
@@ -82,7 +85,7 @@ mod tests {
     /// Returns the configuration of a node with RBAC whose system user is `user`.
     fn with_roles(user: &str) -> Config {
         let mut config = Config::default();
-        config.rbac.enable = true;
+        config.rbac.enable = Some(true);
         config.system.user = user.to_owned();
         config
     }
@@ -96,7 +99,7 @@ mod tests {
         config.system.user_required = Some(false);
         assert_eq!(problem(&config), None);
         config.system.user_required = None;
-        config.rbac.enable = false;
+        config.rbac.enable = None;
         let users = ActionUsers::new(&config).unwrap();
         assert_eq!((users.python, users.sensors), (None, None));
         assert!(users.summary.unwrap().contains("the node's own user"));

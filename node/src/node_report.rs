@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use domain::Services;
-use model::{NodeReport, Resource, ServiceAddress, Versioned};
+use model::{NodeReport, RbacObstacle, Resource, ServiceAddress, Versioned};
 use store::{StoreError, StoreExt};
 
 use crate::config::{Config, Role, hostname};
@@ -11,12 +11,18 @@ use crate::listen::Addresses;
 
 /// Stores this node's report. A failure is merely logged: without it, the registry lacks addresses, and the datastore's
 /// key can't be changed.
-pub async fn publish_node_report(services: &Services, config: &Config, node: &str, addresses: &Addresses) {
+pub async fn publish_node_report(
+    services: &Services,
+    config: &Config,
+    node: &str,
+    addresses: &Addresses,
+    rbac_obstacle: Option<RbacObstacle>,
+) {
     let listens = if config.node.has(Role::Api) { listens(addresses) } else { BTreeMap::new() };
     let id = NodeReport::derive_id(node);
     let key_file = services.crypto.as_ref().map(|crypto| crypto.key_file().fingerprint()).unwrap_or_default();
     let (node, pid) = (node.to_owned(), std::process::id());
-    let report = NodeReport { id, node, hostname: hostname(), pid, listens, key_file };
+    let report = NodeReport { id, node, hostname: hostname(), pid, listens, key_file, rbac_obstacle };
     if let Err(error) = replace(services, report).await {
         tracing::warn!(%error, "can't add this node's process to the service registry");
     }

@@ -67,6 +67,7 @@ async fn apply_to_store(store: &dyn Store, definitions: &Definitions) -> Result<
     let before = stored_teams(store).await?;
     let applied = apply(store, definitions).await?;
     warn(&team_warnings(store, &before, &stored_teams(store).await?).await?);
+    warn(&auth::rbac::direct::kept_warnings(store, definitions).await?);
     Ok(applied)
 }
 

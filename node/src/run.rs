@@ -57,6 +57,7 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
     config.limits.apply();
     let stop = signals::stop_requested()?;
     let users = ActionUsers::find(&config).await?;
+    let rbac_obstacle = crate::rbac_switch::obstacle(&config, &users);
     let Ports { listeners, mut addresses } = listen::bind(&config).await?;
     let web_url = web_url(config.api.web_url.as_deref(), &addresses, &hostname());
     let board = StartupStatus::new(&["store", "bus", "workflow", "coordinator", "raft"]);
@@ -66,7 +67,7 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
     let started = CancellationToken::new();
     let startup = tokio::spawn(startup.serve(listeners, started.clone()));
     let prepared = tokio::select! {
-        prepared = prepare(&config, web_url, &board) => prepared?,
+        prepared = prepare(&config, web_url, rbac_obstacle, &board) => prepared?,
         () = stop.cancelled() => {
             tracing::info!("stopped during startup");
             return Ok(());
@@ -118,7 +119,9 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
         sdk,
     };
     let mut roles = Roles::start(&wiring, ownership, exporter, mounted, listeners, local)?;
-    let begin = async { tokio::join!(membership.begin(), publish_node_report(&services, &config, &name, &addresses)) };
+    let begin = async {
+        tokio::join!(membership.begin(), publish_node_report(&services, &config, &name, &addresses, rbac_obstacle))
+    };
     stop.run_until_cancelled(begin).await;
     let has_demo = extras.demo && console::register_demo(&services).await;
     addresses.write(&data.root)?;
@@ -192,7 +195,12 @@ struct NodeResources {
 
 /// Opens everything in the data directory and connects to the servers. The parts run side by side, so a start takes as
 /// long as the slowest. `web_url` is the base of links to the web UI.
-async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Result<NodeResources> {
+async fn prepare(
+    config: &Config,
+    web_url: String,
+    rbac_obstacle: Option<model::RbacObstacle>,
+    board: &StartupStatus,
+) -> Result<NodeResources> {
     let data = DataDir::open(&config.node.data_dir)?;
     let (own_config, own_data) = (config.clone(), data.clone());
     tokio::task::spawn_blocking(move || {
@@ -259,9 +267,13 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
         true => None,
         false => Some(Ownership::acquire(services, &membership, &data.raft(), board).await?),
     };
+    if let Some(switch) = retry_until_ready(board, "store", StoreError::is_retryable, || domain.access.switch()).await?
+    {
+        crate::rbac_switch::ensure_enforceable(switch, rbac_obstacle)?;
+    }
     bootstrap(services, system_packs, &data, board).await?;
     let mounted = Box::pin(MountedFiles::load(config, &domain, &data)).await;
-    check_store(config, services.store.as_ref(), board).await?;
+    check_store(config, services, board).await?;
     if crate::pools::serves_pools(config) {
         retry_until_ready(board, "store", StoreError::is_retryable, || domain::executions::pools::register(services))
             .await?;
@@ -299,7 +311,8 @@ async fn bootstrap(
 
 /// Creates the system roles. Checks that the sensor of `sensors.only` is registered, and with RBAC that the system user
 /// has a role. If the store becomes unavailable meanwhile, waits for it.
-async fn check_store(config: &Config, store: &dyn Store, board: &StartupStatus) -> Result<()> {
+async fn check_store(config: &Config, services: &Services, board: &StartupStatus) -> Result<()> {
+    let store = services.store.as_ref();
     let (user, only) = (&config.system.user, &config.sensors.only);
     let is_transient = |error: &StoreError| matches!(error, StoreError::Unavailable(_));
     let counted = retry_until_ready(board, "store", is_transient, || async {
@@ -315,7 +328,7 @@ async fn check_store(config: &Config, store: &dyn Store, board: &StartupStatus) 
     if let Some(sensor) = only {
         ensure!(sensors > 0, "{}: no sensor \"{sensor}\" is registered", config.key("sensors.only"));
     }
-    if config.rbac.enable && roles == 0 {
+    if services.rbac.is_on() && roles == 0 {
         tracing::warn!(
             user,
             "RBAC is on and the system user has no role: rules' actions and sensors can't use the API"

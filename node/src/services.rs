@@ -49,8 +49,9 @@ impl NodeServices {
     ) -> Result<Self> {
         let OpenPorts { store, bus, coordinator, workflow } = ports;
         let access = match config.rbac.enable {
-            true => Access::rbac(store.clone(), config.rbac.permission_isolation),
-            false => Access::off(),
+            Some(true) => Access::rbac(store.clone(), config.rbac.permission_isolation),
+            Some(false) => Access::off(),
+            None => Access::switched(store.clone(), config.rbac.permission_isolation),
         };
         let key_files = KeyFiles::new(data, membership, config.cluster.is_on());
         let key_distribution: Arc<dyn KeyDistribution> = key_files.clone();

@@ -29,7 +29,7 @@ pub fn ensure_restored(data: &DataDir) -> Result<()> {
 
 /// Refuses to serve imported users and API keys without the roles that have restricted them. Blocks.
 pub fn ensure_roles_apply(config: &Config, data: &DataDir) -> Result<()> {
-    let is_decided = config.rbac.enable || config.rbac.ignore_imported_roles;
+    let is_decided = config.rbac.enable == Some(true) || config.rbac.ignore_imported_roles;
     ensure!(
         is_decided || !data.rbac_mark().try_exists()?,
         "this node's data was imported from a StackStorm with RBAC. Without RBAC, every user and API key could do \

@@ -38,6 +38,8 @@ pub struct RunnerOptions {
     pub output_limit: usize,
     /// Makes shell actions fail on a machine without the system user. Otherwise they run there as the node's own user.
     pub system_user_required: bool,
+    /// Once RBAC is turned on, actions with `sudo` get only what `sudoers` grants the system user.
+    pub limits_sudo_with_rbac: bool,
     /// Gives each shell action that runs as the system user a group of its own: see
     /// [`SystemUser::find`](crate::process::SystemUser::find).
     pub isolate: bool,
@@ -60,6 +62,7 @@ impl Default for RunnerOptions {
             kill_grace: Duration::from_secs(5),
             output_limit: 16 * 1024 * 1024,
             system_user_required: false,
+            limits_sudo_with_rbac: false,
             isolate: true,
             python: PythonOptions::default(),
             ssh: SshOptions::default(),

@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_with::{As, Map, Same};
 
+use crate::Empty;
 use crate::endpoint::endpoints;
 
 endpoints! {
@@ -17,6 +18,8 @@ endpoints! {
     GetRole { name }: Api GET "/rbac/roles/{name}" => Role;
     ListRoleAssignments: Api GET "/rbac/role_assignments", query: RoleAssignmentListQuery => Vec<RoleAssignment>;
     GetRoleAssignment { id }: Api GET "/rbac/role_assignments/{id}" => RoleAssignment;
+    CreateRoleAssignment: Api POST "/rbac/role_assignments", body: NewRoleAssignment => RoleAssignment;
+    DeleteRoleAssignment { id }: Api DELETE "/rbac/role_assignments/{id}" => Empty, status: NO_CONTENT;
     GetRbacDefinitions: Api GET "/rbac/definitions" => Definitions;
     CheckRbacDefinitions: Api POST "/rbac/definitions/check", body: Definitions => RbacPreview;
     ApplyRbacDefinitions: Api PUT "/rbac/definitions", body: Definitions => Applied;
@@ -51,6 +54,14 @@ pub struct RoleAssignmentListQuery {
     pub source: Option<String>,
     /// Only assignments that come from groups, or only the others.
     pub remote: Option<bool>,
+}
+
+/// A direct assignment: one that applying definitions or manifests doesn't remove.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewRoleAssignment {
+    pub user: String,
+    pub role: String,
 }
 
 /// A named set of grants.

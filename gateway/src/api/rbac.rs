@@ -1,18 +1,23 @@
 //! Roles, role assignments and permission types, and the definitions from which roles and assignments are made.
 
 use api::rbac::{
-    Applied, ApplyRbacDefinitions, CheckRbacDefinitions, Definitions, GetPermissionTypes, GetRbacDefinitions, GetRole,
-    GetRoleAssignment, ListPermissionTypes, ListRoleAssignments, ListRoles, PermissionTypes, PermissionTypesByResource,
-    RbacPreview, Role,
+    Applied, ApplyRbacDefinitions, CheckRbacDefinitions, CreateRoleAssignment, Definitions, DeleteRoleAssignment,
+    GetPermissionTypes, GetRbacDefinitions, GetRole, GetRoleAssignment, ListPermissionTypes, ListRoleAssignments,
+    ListRoles, PermissionTypes, PermissionTypesByResource, RbacPreview, Role,
 };
+use api::rbac_switch::{EnableRbac, GetRbacStatus};
+use api::shares::{GetActionShares, ShareAction, UnshareAction};
 use auth::Permission;
 use auth::rbac::apply::{apply_to_version, preview, version};
+use auth::rbac::direct::{is_admin_role, kept_warnings};
 use auth::rbac::permissions::ResourceKind;
-use auth::rbac::{ADMIN, ApplyError, SYSTEM_ADMIN, stored_definitions};
+use auth::rbac::{ApplyError, stored_definitions};
+use domain::executions::wait::affected::team_warnings;
 use model::{AuditEvent, Id, RoleAssignment, Versioned};
 use serde::Serialize;
 use store::{Condition, Order, Query as Find, StoreExt};
 
+use super::definition_warnings::with_lines;
 use crate::http::{
     ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec, count_headers, etag, find_all,
 };
@@ -26,6 +31,13 @@ pub fn routes() -> Vec<Route> {
         GetRole,
         ListRoleAssignments,
         GetRoleAssignment,
+        CreateRoleAssignment,
+        DeleteRoleAssignment,
+        GetRbacStatus,
+        EnableRbac,
+        GetActionShares,
+        ShareAction,
+        UnshareAction,
         GetRbacDefinitions,
         CheckRbacDefinitions,
         ApplyRbacDefinitions
@@ -131,10 +143,6 @@ fn parse_definitions(ctx: &RequestContext) -> Result<Definitions> {
     Ok(definitions)
 }
 
-fn is_admin_role(role: &str) -> bool {
-    [ADMIN, SYSTEM_ADMIN].contains(&role)
-}
-
 impl Handler for GetRbacDefinitions {
     const SPEC: Spec = Spec::new("Export role definitions.", RouteAccess::Admin).versioned();
 
@@ -161,14 +169,14 @@ impl Handler for CheckRbacDefinitions {
         let user = ctx.identity.user.as_str();
         let files = definitions.assignments.iter().filter(|file| file.enabled && file.username == user);
         let by_file = files.flat_map(|file| &file.roles).any(|role| is_admin_role(role));
-        let by_group = Find::eq("user", user).and(Condition::Eq("is_remote", true.into()));
-        let by_group = store.find_all::<RoleAssignment>(&by_group).await?;
+        let stored = store.find_all::<RoleAssignment>(&Find::eq("user", user)).await?;
         // At the next login, the user's groups give what the new mappings say.
         let is_mapped = |row: &RoleAssignment| {
             let mut files = definitions.mappings.iter().filter(|file| file.enabled && file.file_path == row.source);
             files.any(|file| file.roles.contains(&row.role))
         };
-        let keeps_admin = by_file || by_group.iter().any(|row| is_admin_role(&row.role) && is_mapped(row));
+        let stays = |row: &RoleAssignment| row.is_direct() || (row.is_remote && is_mapped(row));
+        let keeps_admin = by_file || stored.iter().any(|row| is_admin_role(&row.role) && stays(row));
         Response::json(&RbacPreview { changes, keeps_admin })
     }
 }
@@ -188,6 +196,8 @@ impl Handler for ApplyRbacDefinitions {
         let applied = apply_to_version(store, &definitions, expected).await?;
         ctx.publish_change::<RoleAssignment>(Id::fresh(ctx.services().now()));
         tracing::info!(user = ctx.identity.user, ?applied, "role definitions were applied");
-        super::teams::with_affected_work(Response::json(&applied)?, &ctx, &before).await
+        let mut warnings = team_warnings(store, &before, &auth::rbac::stored_teams(store).await?).await?;
+        warnings.extend(kept_warnings(store, &definitions).await?);
+        Ok(with_lines(Response::json(&applied)?, warnings, |more| format!("Further warnings: {more}.")))
     }
 }

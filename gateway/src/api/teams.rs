@@ -93,7 +93,7 @@ impl Handler for DeleteTeam {
 }
 
 /// Adds warnings that name the unfinished work of the packs that have left their teams.
-pub(super) async fn with_affected_work<T>(
+async fn with_affected_work<T>(
     response: Response<T>,
     ctx: &RequestContext,
     before: &model::Teams,

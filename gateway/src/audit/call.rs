@@ -60,6 +60,11 @@ impl AuditedCall {
         }
     }
 
+    /// Names a resource of which the path has only a part.
+    pub fn replace_resource(&self, name: &str) {
+        self.notes.lock().resource = Some(shorten(name));
+    }
+
     /// Like [`AuditedCall::set_resource`], for the uid on which a permission was checked. Uids of other kinds of
     /// resources are ignored: a new rule also needs a permission on its action.
     pub fn set_checked(&self, uid: &str) {

@@ -1,6 +1,6 @@
 //! Permissions of identities: those that RBAC grants, or all if RBAC is disabled.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -8,16 +8,16 @@ use auth::rbac::{roles_of, stored_teams};
 use auth::{Grants, Permission, Target, TtlCache};
 use domain::access::rights::UserRights;
 use domain::{DomainError, Rbac};
-use model::{Principal, Teams};
-use store::{Store, StoreError};
+use model::{Principal, RbacSwitch, Teams};
+use store::{Store, StoreError, StoreExt};
 
 /// TTL of cached grants: the delay before this node sees a change of roles of which it wasn't told, such as by
-/// `squall rbac apply` on another host.
+/// `squall rbac apply` on another host. The same holds for the switch.
 const GRANT_CACHE_TTL: Duration = Duration::from_secs(5);
 const MAX_CACHED_USERS: usize = 10_000;
-const CACHED_TEAM_GENERATIONS: usize = 8;
+const CACHED_GENERATIONS: usize = 8;
 
-/// State of RBAC: disabled, or enabled with a directory of roles.
+/// State of RBAC: disabled, enabled, or following the stored switch.
 #[derive(Debug, Clone)]
 pub struct Access {
     directory: Option<Arc<Directory>>,
@@ -31,6 +31,15 @@ struct Directory {
     store: Arc<dyn Store>,
     grants: TtlCache<String, Arc<Grants>>,
     teams: TtlCache<(), Arc<Teams>>,
+    /// `None` if the configuration has turned RBAC on.
+    switch: Option<KnownSwitch>,
+}
+
+/// This node's knowledge of the stored switch. That it is on stays true, but that it is off expires.
+#[derive(Debug)]
+struct KnownSwitch {
+    on: OnceLock<RbacSwitch>,
+    recent_read: TtlCache<(), ()>,
 }
 
 impl Access {
@@ -40,21 +49,61 @@ impl Access {
     }
 
     pub fn rbac(store: Arc<dyn Store>, isolation: bool) -> Self {
+        Self::new(store, isolation, None)
+    }
+
+    /// Enables RBAC as soon as the store has the switch.
+    pub fn switched(store: Arc<dyn Store>, isolation: bool) -> Self {
+        let recent_read = TtlCache::new(CACHED_GENERATIONS, GRANT_CACHE_TTL);
+        Self::new(store, isolation, Some(KnownSwitch { on: OnceLock::new(), recent_read }))
+    }
+
+    fn new(store: Arc<dyn Store>, isolation: bool, switch: Option<KnownSwitch>) -> Self {
         let directory = Directory {
             store,
             grants: TtlCache::new(MAX_CACHED_USERS, GRANT_CACHE_TTL),
-            teams: TtlCache::new(CACHED_TEAM_GENERATIONS, GRANT_CACHE_TTL),
+            teams: TtlCache::new(CACHED_GENERATIONS, GRANT_CACHE_TTL),
+            switch,
         };
         Self { directory: Some(Arc::new(directory)), isolation }
     }
 
+    /// Returns `true` if RBAC is on, as of the last reading of the switch. Authenticating a request renews that.
     pub fn enabled(&self) -> bool {
-        self.directory.is_some()
+        let is_on = |directory: &Directory| directory.switch.as_ref().is_none_or(|switch| switch.on.get().is_some());
+        self.directory.as_deref().is_some_and(is_on)
+    }
+
+    /// Returns the state that the configuration prescribes; `None` if the switch decides.
+    pub fn configured(&self) -> Option<bool> {
+        self.directory.as_ref().map_or(Some(false), |directory| directory.switch.is_none().then_some(true))
+    }
+
+    /// Returns the switch, if this node follows it and it is on. Fails if it was last seen off too long ago, and the store
+    /// can't be read.
+    pub async fn switch(&self) -> Result<Option<&RbacSwitch>, StoreError> {
+        let Some(Directory { store, switch: Some(known), .. }) = self.directory.as_deref() else { return Ok(None) };
+        if known.on.get().is_none() {
+            let read = async {
+                if let Some(stored) = store.read::<RbacSwitch>(RbacSwitch::only_id()).await? {
+                    known.on.get_or_init(|| stored.doc);
+                }
+                Ok::<_, StoreError>(())
+            };
+            known.recent_read.get_or_load((), read).await?;
+        }
+        Ok(known.on.get())
+    }
+
+    /// Returns the directory if RBAC is on.
+    async fn enforced(&self) -> Result<Option<&Directory>, StoreError> {
+        self.switch().await?;
+        Ok(self.directory.as_deref().filter(|_| self.enabled()))
     }
 
     /// Returns what a user's roles grant. If the store can't be read, that is an error, never a grant.
     pub async fn grants(&self, user: &str) -> Result<Arc<Grants>, StoreError> {
-        let Some(directory) = &self.directory else { return Ok(Arc::new(Grants::everything())) };
+        let Some(directory) = self.enforced().await? else { return Ok(Arc::new(Grants::everything())) };
         let read = async {
             let roles = roles_of(directory.store.as_ref(), user).await;
             roles.map(|roles| Arc::new(Grants::from_roles(&roles)))
@@ -64,7 +113,7 @@ impl Access {
 
     /// Returns the permission checks for work without a request, such as templates and the tasks of workflows.
     pub fn for_domain(&self) -> Rbac {
-        if self.enabled() { Rbac::On(Arc::new(self.clone())) } else { Rbac::Off }
+        if self.directory.is_some() { Rbac::On(Arc::new(self.clone())) } else { Rbac::Off }
     }
 
     async fn grants_of(&self, principal: Principal<'_>) -> Result<Arc<Grants>, StoreError> {
@@ -81,21 +130,48 @@ impl Access {
         let grants = self.grants_of(principal).await?;
         let target = super::authorization::find_target(services, execution).await;
         let target = target.map_err(|error| StoreError::Unavailable(error.fault))?;
-        let is_hidden = self.isolation && !grants.is_admin() && execution.context.requester() != Some(principal);
+        let is_own = execution.context.requester() == Some(principal);
+        if permission == Permission::ExecutionStop && !is_own && stops_only_by_share(&grants, execution) {
+            return Ok(false);
+        }
+        let is_hidden = self.isolation && !grants.is_admin() && !is_own;
         Ok(!is_hidden && grants.can_on(permission, &target))
     }
 
-    /// Drops cached grants. Called after roles, assignments or teams changed.
+    /// Drops cached grants. Called after roles, assignments, teams or the switch changed.
     pub fn forget(&self) {
         if let Some(directory) = &self.directory {
             directory.teams.invalidate();
             directory.grants.invalidate();
+            if let Some(switch) = &directory.switch {
+                switch.recent_read.invalidate();
+            }
         }
     }
 }
 
+/// Returns `true` if nothing but shares would permit stopping the execution. These cover only the user's own.
+fn stops_only_by_share(grants: &Grants, execution: &model::Execution) -> bool {
+    let (shared, others): (Vec<&str>, Vec<&str>) =
+        execution.governing_actions().partition(|action| grants.has_only_by_share(action));
+    !shared.is_empty() && !grants.can_on(Permission::ExecutionStop, &Target::any_action(others))
+}
+
 #[async_trait]
 impl UserRights for Access {
+    fn is_enforced(&self) -> bool {
+        self.enabled()
+    }
+
+    async fn read_switch(&self) -> Result<(), DomainError> {
+        self.switch().await?;
+        Ok(())
+    }
+
+    async fn has_only_by_share(&self, principal: Principal<'_>, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.has_only_by_share(action))
+    }
+
     fn refresh(&self) {
         self.forget();
     }
@@ -151,7 +227,7 @@ impl UserRights for Access {
     }
 
     async fn teams(&self) -> Result<Arc<Teams>, DomainError> {
-        let Some(directory) = &self.directory else { return Ok(Arc::default()) };
+        let Some(directory) = self.enforced().await? else { return Ok(Arc::default()) };
         let read = async { stored_teams(directory.store.as_ref()).await.map(Arc::new) };
         Ok(directory.teams.get_or_load((), read).await?)
     }

@@ -73,6 +73,7 @@ async fn the_group_is_shown_and_changed_by_those_who_may() {
         pid: 27792,
         listens: [("auth".to_owned(), listens)].into(),
         key_file: String::new(),
+        rbac_obstacle: None,
     };
     server.services.store.insert(&report).await.unwrap();
     let capabilities = json!({"name": "auth", "listen_host": "127.0.0.1", "listen_port": 9100, "listen_ssl": false,

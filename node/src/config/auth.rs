@@ -82,7 +82,8 @@ impl Auth {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Rbac {
-    pub enable: bool,
+    /// Overrides the switch that `st2 rbac enable` stores.
+    pub enable: Option<bool>,
     /// At each login, users gain and lose roles by the groups that the backend reports.
     pub sync_remote_groups: bool,
     /// Users see only their own executions, rules and API keys.
@@ -101,7 +102,7 @@ pub struct Rbac {
 /// Checks the rules that the types can't express.
 pub fn check(auth: &Auth, rbac: &Rbac) -> Result<(), ConfigError> {
     require(
-        auth.enable || !rbac.enable,
+        auth.enable || rbac.enable != Some(true),
         "rbac.enable",
         "requires `auth.enable`, because users are anonymous without it",
     )?;
@@ -198,7 +199,7 @@ mod tests {
             check(&secret, &Rbac::default()).unwrap();
         }
         let open = Auth { enable: false, ..Config::default().auth };
-        assert!(check(&open, &Rbac { enable: true, ..Rbac::default() }).is_err());
+        assert!(check(&open, &Rbac { enable: Some(true), ..Rbac::default() }).is_err());
     }
 
     #[test]

@@ -92,6 +92,8 @@ pub enum Denial {
     TeamSteering { team: String, action: String },
     #[error("To set \"{parameter}\" for action \"{action}\", a team needs that action in its \"uses\".")]
     RunnerParameter { action: String, parameter: String },
+    #[error("You can't set \"{parameter}\": action \"{action}\" is shared with you, and doesn't offer that parameter.")]
+    SharedParameter { action: String, parameter: String },
 }
 
 /// A resource that doesn't exist.

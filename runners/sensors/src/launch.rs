@@ -27,7 +27,7 @@ use super::writable_view::{VIEWS, WritableView};
 use super::{SensorOptions, protocol};
 
 /// User of the sensors' API tokens, the same as in StackStorm, unless they belong to a team.
-const USER: &str = "sensor_service";
+const USER: &str = model::Principal::SENSOR_USER;
 /// Timeout for a Python interpreter to read its request.
 const HAND_OVER: Duration = Duration::from_secs(20);
 

@@ -21,7 +21,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// Sensor of the system packs that only serves triggers which rules create. It has no process while there are none.
 const FILE_WATCH: &str = "linux.FileWatchSensor";
 
-const WATCHED: [&str; 6] = [
+const WATCHED: [&str; 7] = [
+    model::RbacSwitch::COLLECTION.name,
     Team::COLLECTION.name,
     SensorType::COLLECTION.name,
     Config::COLLECTION.name,

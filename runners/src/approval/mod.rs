@@ -48,7 +48,7 @@ impl Parameters {
             .map_err(|error| AttemptError(error.to_string()))?;
         if !self.roles.is_empty() && !run.services.rbac.is_on() {
             return Err(AttemptError::new(
-                "\"roles\" needs role-based access control. Set rbac.enable, or use \"users\".",
+                "\"roles\" needs role-based access control. Run `st2 rbac enable`, or use \"users\".",
             ));
         }
         Ok(())

@@ -86,6 +86,11 @@ impl RunAs {
         Self { switch_to: Some(user), is_required: true, missing: None, ..self.clone() }
     }
 
+    /// Returns the same users, but actions with `sudo` get only what `sudoers` grants the system user.
+    pub fn with_limited_sudo(&self) -> Self {
+        Self { is_required: true, ..self.clone() }
+    }
+
     /// Fails if the system user is required but missing.
     pub fn check(&self) -> Result<(), AttemptError> {
         self.missing.clone().map_or(Ok(()), |missing| Err(AttemptError(missing)))

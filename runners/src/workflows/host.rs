@@ -64,7 +64,8 @@ impl NodeHost {
 
     /// With RBAC, returns the team or user for whom a workflow reads keys, and its authors whom roles limit.
     async fn limits(&self, execution: Option<Id>) -> Result<(Option<String>, Vec<OwnedPrincipal>), HostError> {
-        let Some(id) = execution.filter(|_| self.services.rbac.is_on()) else { return Ok((None, Vec::new())) };
+        let has_rbac = self.services.rbac.current_rights().await.map_err(failed)?.is_some();
+        let Some(id) = execution.filter(|_| has_rbac) else { return Ok((None, Vec::new())) };
         let Some(execution) = self.execution(id).await? else {
             // Nobody has this name, and so no key is readable.
             return Ok((Some(String::new()), Vec::new()));

@@ -17,6 +17,9 @@ pub enum Principal<'a> {
 }
 
 impl<'a> Principal<'a> {
+    /// The user as which sensors outside of teams call the API.
+    pub const SENSOR_USER: &'static str = "sensor_service";
+
     pub fn parse(stored: &'a str) -> Self {
         stored.strip_prefix(TEAM_PREFIX).map_or(Self::User(stored), Self::Team)
     }

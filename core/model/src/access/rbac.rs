@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::resource::id::Id;
 use crate::resource::{index, resource, unique, yes};
+use crate::time::Timestamp;
 
 /// Permissions on one resource, or global permissions.
 #[serde_with::skip_serializing_none]
@@ -43,7 +44,7 @@ pub struct RoleAssignment {
     pub id: Id,
     pub user: String,
     pub role: String,
-    /// `assignments/<file>.yaml`, `mappings/<file>.yaml`, or `API`.
+    /// `assignments/<file>.yaml`, `mappings/<file>.yaml`, `manifest:<name>`, `direct`, or `API`.
     pub source: String,
     #[serde(default)]
     pub description: String,
@@ -53,6 +54,24 @@ pub struct RoleAssignment {
 }
 
 impl RoleAssignment {
+    /// Source of the assignments that administrators make one by one. Definitions and manifests leave them alone.
+    pub const DIRECT_SOURCE: &str = "direct";
+
+    pub fn direct(user: &str, role: &str, description: String) -> Self {
+        Self {
+            id: Self::derive_id(user, role, Self::DIRECT_SOURCE),
+            user: user.to_owned(),
+            role: role.to_owned(),
+            source: Self::DIRECT_SOURCE.to_owned(),
+            description,
+            is_remote: false,
+        }
+    }
+
+    pub fn is_direct(&self) -> bool {
+        !self.is_remote && self.source == Self::DIRECT_SOURCE
+    }
+
     pub fn derive_id(user: &str, role: &str, source: &str) -> Id {
         let length = user.len();
         Id::of_content(format!("role_assignment:{length}:{user}:{}:{role}:{source}", role.len()).as_bytes())
@@ -79,6 +98,25 @@ pub struct GroupMapping {
 }
 
 resource!(GroupMapping: "group_mappings", |mapping| { group: Text }, [unique(&["group"])]);
+
+/// Turns RBAC on for every node that doesn't set `rbac.enable`. It is written once, and never changed or removed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RbacSwitch {
+    pub id: Id,
+    pub user: String,
+    pub at: Timestamp,
+    /// Nodes that have no other user for actions and sensors may run them as their own.
+    #[serde(default)]
+    pub allows_node_user: bool,
+}
+
+impl RbacSwitch {
+    pub fn only_id() -> Id {
+        Id::of_content(b"rbac switch")
+    }
+}
+
+resource!(RbacSwitch: "rbac_switches", |_switch| {}, []);
 
 #[cfg(test)]
 mod tests {

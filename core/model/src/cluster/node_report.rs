@@ -24,6 +24,22 @@ pub struct NodeReport {
     /// Hash of the datastore's key file that the node uses.
     #[serde(default)]
     pub key_file: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rbac_obstacle: Option<RbacObstacle>,
+}
+
+/// The reason why a node can't simply follow the [`RbacSwitch`](crate::RbacSwitch).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RbacObstacle {
+    /// `rbac.enable = false`.
+    ConfiguredOff,
+    /// `auth.enable = false`.
+    NoAuthentication,
+    /// Actions or sensors run as the node's own user, which the switch can allow.
+    NodeUser,
+    /// The same, but `system.user_required = true` rules that out.
+    ForbiddenNodeUser,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -85,7 +85,7 @@ impl Handler for UpdateExecution {
         }
         if (!only_steers || result.is_some()) && ctx.identity.grants.has_only_as_shared(&execution.action) {
             return Err(ApiError::forbidden(
-                "You can cancel this execution, but not set its outcome: its action isn't your team's.",
+                "You can cancel this execution, but not set its outcome: its action isn't your own or your team's.",
             ));
         }
         let finishes_pause = executions::control::pause::awaits_pause(&execution) && status == Status::Paused;

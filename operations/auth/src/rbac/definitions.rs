@@ -74,6 +74,9 @@ pub fn check(definitions: &Definitions) -> Result<(), DefinitionError> {
         if !seen.insert((kind, name)) {
             return Err(error(format!("Duplicate definition file found for {kind} \"{name}\"")));
         }
+        if path == model::RoleAssignment::DIRECT_SOURCE {
+            return Err(error(format!("The file_path \"{path}\" of {kind} \"{name}\" is reserved")));
+        }
         check_roles(roles, &enabled, is_enabled, path)?;
     }
     check_teams(&definitions.teams.iter().flatten().cloned().map(model::Team::from).collect())?;

@@ -26,6 +26,8 @@ pub struct Grants {
     /// Permissions by the uid of the resource.
     on: BTreeMap<String, BTreeSet<String>>,
     of_teams: TeamGrants,
+    /// Refs of the shared actions on which no other role gives more.
+    only_by_share: BTreeSet<String>,
 }
 
 /// Resource on which a permission is checked.
@@ -92,8 +94,13 @@ impl Grants {
     /// Returns the union of what the roles grant.
     pub fn from_roles<'a>(roles: impl IntoIterator<Item = &'a Role>) -> Self {
         let mut grants = Self::default();
+        let mut shares = Vec::new();
         for role in roles {
             grants.roles.insert(role.name.clone());
+            if let Some(action) = super::shares::action_of_role(role) {
+                shares.push((action, role));
+                continue;
+            }
             if is_team_role(role) {
                 role.grants.iter().for_each(|grant| grants.of_teams.add(grant));
                 continue;
@@ -106,6 +113,12 @@ impl Grants {
                     _ => SystemRoleLevel::Nothing,
                 };
                 grants.level = grants.level.max(level);
+            }
+            role.grants.iter().for_each(|grant| grants.add(grant));
+        }
+        for (action, role) in shares {
+            if !grants.can_on(Permission::ActionExecute, &Target::action(action)) || grants.has_only_as_shared(action) {
+                grants.only_by_share.insert(action.to_owned());
             }
             role.grants.iter().for_each(|grant| grants.add(grant));
         }
@@ -175,8 +188,17 @@ impl Grants {
         })
     }
 
-    /// Returns `true` if the user may run an action only because it is harmless, or used by or offered to a team.
+    /// Returns `true` if an action was [shared](super::shares) with the user, and no other role gives more.
+    pub fn has_only_by_share(&self, action: &str) -> bool {
+        self.only_by_share.contains(action)
+    }
+
+    /// Returns `true` if the user may run an action only because it is harmless, used by or offered to a team, or shared
+    /// with the user.
     pub fn has_only_as_shared(&self, action: &str) -> bool {
+        if self.has_only_by_share(action) {
+            return true;
+        }
         let target = Target::action(action);
         self.of_teams.has_on(Permission::ActionExecute, &target)
             && !self.of_teams.has_on(Permission::ExecutionStop, &target)

@@ -4,9 +4,11 @@
 
 pub mod apply;
 pub mod definitions;
+pub mod direct;
 pub mod explain;
 pub mod grants;
 pub mod permissions;
+pub mod shares;
 pub mod stored;
 pub mod teams;
 #[cfg(test)]

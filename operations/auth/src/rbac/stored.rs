@@ -6,16 +6,19 @@ use model::{GroupMapping, Key, Role, RoleAssignment, Team, Teams, User};
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
 
 use super::definitions::{AssignmentFile, Definitions, MappingFile, RoleFile, UserFile};
+use super::shares::{self, shared_action};
 use super::teams::team_roles;
 
-/// Returns the roles that are assigned to a user, and those of the user's teams.
+/// Returns the roles that are assigned to a user, and those of the user's teams and shares.
 pub async fn roles_of(store: &dyn Store, user: &str) -> Result<Vec<Role>, StoreError> {
     let assignments = store.find_all::<RoleAssignment>(&Query::eq("user", user)).await?;
-    let names = assignments.iter().map(|assignment| Key::from(assignment.role.as_str())).collect();
+    let of_stored = assignments.iter().filter(|assignment| shared_action(assignment).is_none());
+    let names = of_stored.map(|assignment| Key::from(assignment.role.as_str())).collect();
     let roles = store.find_all::<Role>(&Query::filter(Condition::In("name", names))).await?;
     let assignments: Vec<_> = assignments.into_iter().map(|row| row.doc).collect();
     let of_teams = team_roles(&stored_teams(store).await?, user, &assignments);
-    Ok(roles.into_iter().map(|role| role.doc).chain(of_teams).collect())
+    let of_shares = assignments.iter().filter_map(shared_action).map(shares::role);
+    Ok(roles.into_iter().map(|role| role.doc).chain(of_teams).chain(of_shares).collect())
 }
 
 /// Returns all teams in the order of their names.
@@ -69,13 +72,13 @@ fn described(text: String) -> Option<String> {
     Some(text).filter(|text| !text.is_empty())
 }
 
-/// Returns one file for each user, without the roles that come from groups.
+/// Returns one file for each user, without the roles that come from groups or were assigned directly.
 async fn assignments(store: &dyn Store) -> Result<Vec<AssignmentFile>, StoreError> {
     let query = Query::all().order(Order::Asc("user")).order(Order::Asc("role"));
     let mut files: BTreeMap<String, AssignmentFile> = BTreeMap::new();
     for row in store.find_all::<RoleAssignment>(&query).await? {
         let RoleAssignment { user, role, source, description, is_remote, .. } = row.doc;
-        if is_remote {
+        if is_remote || source == RoleAssignment::DIRECT_SOURCE {
             continue;
         }
         let file = files.entry(user.clone()).or_insert_with(|| AssignmentFile {

@@ -10,6 +10,16 @@ use crate::{Denial, Result, Services};
 /// Decides what a user or a team may do. Implemented by the node's RBAC.
 #[async_trait]
 pub trait UserRights: std::fmt::Debug + Send + Sync {
+    /// Returns `false` until this node knows that RBAC was turned on. It never changes back.
+    fn is_enforced(&self) -> bool {
+        true
+    }
+
+    /// Finds out whether RBAC was turned on, unless the store has said so within the last few seconds.
+    async fn read_switch(&self) -> Result<()> {
+        Ok(())
+    }
+
     async fn is_admin(&self, principal: Principal<'_>) -> Result<bool>;
 
     /// Returns `true` if the principal may run the action with this ref.
@@ -63,7 +73,13 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
         Ok(false)
     }
 
-    /// Returns `true` if the principal may run the action only because it is harmless, or used by or offered to a team.
+    /// Returns `true` if the principal may run the action only because it was shared with them.
+    async fn has_only_by_share(&self, _principal: Principal<'_>, _action: &str) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// Returns `true` if the principal may run the action only because it is harmless, used by or offered to a team, or
+    /// shared with them.
     async fn has_only_as_shared(&self, _principal: Principal<'_>, _action: &str) -> Result<bool> {
         Ok(false)
     }
@@ -81,12 +97,32 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
 pub enum Rbac {
     /// Every user may do everything.
     Off,
+    /// Roles decide, now or once they are turned on. [`Rbac::rights`] tells which.
     On(Arc<dyn UserRights>),
 }
 
 impl Rbac {
     pub fn is_on(&self) -> bool {
-        matches!(self, Self::On(_))
+        self.rights().is_some()
+    }
+
+    /// Returns the rights of users; `None` while every user may do everything.
+    pub fn rights(&self) -> Option<&dyn UserRights> {
+        match self {
+            Self::On(rights) if rights.is_enforced() => Some(&**rights),
+            Self::On(_) | Self::Off => None,
+        }
+    }
+
+    /// Like [`rights`](Self::rights), but fails rather than rely on an old reading of the switch. Called where work enters
+    /// a node without a request.
+    pub async fn current_rights(&self) -> Result<Option<&dyn UserRights>> {
+        if let Self::On(rights) = self
+            && !rights.is_enforced()
+        {
+            rights.read_switch().await?;
+        }
+        Ok(self.rights())
     }
 
     /// Makes the next decisions read the store.
@@ -107,9 +143,9 @@ impl Rbac {
 
 /// Returns `true` if roles limit a user: RBAC is enabled, and the user isn't an administrator.
 pub async fn is_limited(services: &Services, user: Principal<'_>) -> Result<bool> {
-    match &services.rbac {
-        Rbac::On(rights) => Ok(!rights.is_admin(user).await?),
-        Rbac::Off => Ok(false),
+    match services.rbac.rights() {
+        Some(rights) => Ok(!rights.is_admin(user).await?),
+        None => Ok(false),
     }
 }
 
@@ -126,7 +162,7 @@ pub async fn limited(services: &Services, users: &[OwnedPrincipal]) -> Result<Ve
 
 /// Fails unless the user may run the action.
 pub(crate) async fn require_execute(services: &Services, user: Principal<'_>, action: &str) -> Result<()> {
-    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let Some(rights) = services.rbac.rights() else { return Ok(()) };
     if rights.can_execute(user, action).await? {
         return Ok(());
     }
@@ -135,15 +171,15 @@ pub(crate) async fn require_execute(services: &Services, user: Principal<'_>, ac
 
 /// Returns `true` if the user may start the action outside its window.
 pub(crate) async fn can_override_window(services: &Services, user: &str, action: &str) -> Result<bool> {
-    match &services.rbac {
-        Rbac::On(rights) => rights.can_override_window(Principal::parse(user), action).await,
-        Rbac::Off => Ok(true),
+    match services.rbac.rights() {
+        Some(rights) => rights.can_override_window(Principal::parse(user), action).await,
+        None => Ok(true),
     }
 }
 
 /// Fails unless each author of a workflow may run the action of its task.
 pub(crate) async fn require_authors(services: &Services, authors: &[OwnedPrincipal], action: &str) -> Result<()> {
-    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let Some(rights) = services.rbac.rights() else { return Ok(()) };
     for author in authors {
         if !rights.can_execute(author.as_principal(), action).await? {
             return Err(Denial::Author { author: author.to_string(), action: action.to_owned() }.into());
@@ -159,7 +195,7 @@ pub(crate) async fn require_editor(
     workflow: &str,
     action: Option<&str>,
 ) -> Result<()> {
-    let (Rbac::On(rights), Some(user)) = (&services.rbac, user.map(Principal::parse)) else { return Ok(()) };
+    let (Some(rights), Some(user)) = (services.rbac.rights(), user.map(Principal::parse)) else { return Ok(()) };
     let (permission, action) = match action {
         _ if !rights.can_modify(user, workflow).await? => ("action_modify", workflow),
         Some(action) if !rights.can_execute(user, action).await? => ("action_execute", action),

@@ -14,7 +14,7 @@ use store::{Batch, Condition, Order, Query, StoreExt, WriteOutcome};
 use crate::secrets::crypto::Crypto;
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::triggers::{self, NewTriggerInstance};
-use crate::{DomainError, Rbac, Result, Services};
+use crate::{DomainError, Result, Services};
 
 /// The user on whose behalf a key is read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub struct DatastoreCaller<'a> {
 /// refer to optional keys. Only the names of a team are refused either way, so that others can't tell which exist.
 pub async fn lookup(services: &Services, reader: DatastoreCaller<'_>, request: &KeyRequest) -> Result<KeyLookup> {
     let pair = get(services, request.scope, reader.user, &request.name).await?;
-    if let Rbac::On(rights) = &services.rbac
+    if let Some(rights) = services.rbac.rights()
         && request.scope == Scope::System
         && !reader.trusted
         && (pair.is_some() || rights.teams().await?.of_key(&request.name).is_some())

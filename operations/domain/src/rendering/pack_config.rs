@@ -15,7 +15,7 @@ use crate::secrets::external_secrets::{
     FetchError, References, SecretValues, contains_placeholder, has_reference, references_in,
 };
 use crate::secrets::masking::SecretTexts;
-use crate::{DomainError, Rbac, Result, Services, rendering};
+use crate::{DomainError, Result, Services, rendering};
 
 /// Returns a pack's configuration for `user`: values with templates rendered and secrets decrypted, and the schema's
 /// defaults. If a template fails, the result is [`DomainError::Invalid`] with the name of its key.
@@ -82,7 +82,7 @@ pub(crate) async fn reads_secrets(services: &Services, pack: &str, authors: &[Ow
 
 /// Returns `true` if a pack has a team, and one of the writers of a template may run its actions but not view the pack.
 pub(crate) async fn is_hidden_from(services: &Services, pack: &str, writers: &[Principal<'_>]) -> Result<bool> {
-    let (Rbac::On(rights), Some(team)) = (&services.rbac, principal_of_pack(services, pack).await?) else {
+    let (Some(rights), Some(team)) = (services.rbac.rights(), principal_of_pack(services, pack).await?) else {
         return Ok(false);
     };
     for &writer in writers {

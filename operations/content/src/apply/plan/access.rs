@@ -72,13 +72,16 @@ impl Access {
         }
     }
 
-    /// Gives each listed user exactly the listed roles, besides those from groups.
+    /// Gives each listed user exactly the listed roles, besides those from groups and direct assignments.
     fn set_assignments(&mut self, manifest: &Manifest, ledger: &mut Ledger) -> Result<()> {
         let source = format!("manifest:{}", manifest.name());
         for (user, roles) in &manifest.assignments {
             let roles = self.existing(roles, &format!("assignments.{user}"))?;
             let local = self.assignments.values().filter(|row| row.user == *user && !row.is_remote);
-            let (kept, revoked): (Vec<_>, Vec<_>) = local.cloned().partition(|row| roles.contains(&row.role));
+            let (direct, local): (Vec<_>, Vec<_>) = local.cloned().partition(RoleAssignment::is_direct);
+            let unlisted = direct.iter().filter(|row| !roles.contains(&row.role));
+            ledger.warnings.extend(unlisted.filter_map(auth::rbac::direct::kept_warning));
+            let (kept, revoked): (Vec<_>, Vec<_>) = local.into_iter().partition(|row| roles.contains(&row.role));
             for role in roles {
                 let stored = kept.iter().find(|row| row.role == role).cloned();
                 let row = stored.clone().unwrap_or_else(|| RoleAssignment {

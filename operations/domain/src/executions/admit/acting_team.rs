@@ -1,6 +1,7 @@
 //! The team that an execution acts as, and the limits for those who start it.
 //!
-//! The execution has the team's token and secrets. So only the team's maintainers may decide what it runs.
+//! The execution has the team's token and secrets. So only the team's maintainers may decide what it runs. Neither
+//! may the users with whom an action is shared.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,7 @@ use serde_json::Value;
 use super::{ExecutionRequest, Origin, ParameterSource};
 use crate::access::acting;
 use crate::services::catalog::Plan;
-use crate::{Denial, Rbac, Result, Services};
+use crate::{Denial, Result, Services};
 
 /// Parameters of runners that change neither what runs nor where.
 const HARMLESS_PARAMETERS: [&str; 3] = ["timeout", "notify", "skip_notify"];
@@ -19,7 +20,7 @@ const CODE_PARAMETERS: [&str; 2] = ["cmd", "env"];
 
 /// Sets the team of a request: that of its action, else the one that asks for it.
 pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut ExecutionRequest) -> Result<()> {
-    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let Some(rights) = services.rbac.current_rights().await? else { return Ok(()) };
     let context = &mut request.context;
     if !context.server.acting_team.is_present()
         && let Some(name) = context.requester().and_then(Principal::as_team).map(str::to_owned)
@@ -36,7 +37,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
         // Whoever may try a draft could also save it as the team's.
         request.draft_authors = vec![team.principal().into()];
     }
-    if teams.is_empty() || request.origin == Origin::Retry {
+    if request.origin == Origin::Retry {
         return Ok(());
     }
     let user = OwnedPrincipal::parse(request.requester(services));
@@ -53,6 +54,9 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
             match team {
                 Some(team) if writer != team.principal() && !rights.can_modify(writer, &action).await? => {
                     return Err(Denial::TeamParameter { team: team.name.clone(), action, parameter }.into());
+                }
+                None if rights.has_only_by_share(writer, &action).await? => {
+                    return Err(Denial::SharedParameter { action, parameter }.into());
                 }
                 None if starts_process && rights.has_only_as_harmless(writer, &action).await? => {
                     return Err(Denial::RunnerParameter { action, parameter }.into());
@@ -71,7 +75,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
 /// Fails if an execution that was requested before its pack joined the team has a parameter that its writers may no longer
 /// set. Executions don't record who wrote their rules.
 pub(super) async fn require_joinable(services: &Services, team: &Team, execution: &Execution) -> Result<()> {
-    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let Some(rights) = services.rbac.rights() else { return Ok(()) };
     let plan = Plan::of_execution(services, execution).await?;
     let Some(parameter) = reserved_parameter(&plan, &execution.parameters, &BTreeSet::new()) else { return Ok(()) };
     let mut is_permitted = execution.cause.is_none();
@@ -109,7 +113,7 @@ pub(super) async fn require_rerun(
     original: &Execution,
     changed: &BTreeSet<String>,
 ) -> Result<()> {
-    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let Some(rights) = services.rbac.rights() else { return Ok(()) };
     let teams = rights.teams().await?;
     let original = acting::current(services, original).await?;
     let Some(team) = original.context.server.acting_team.as_deref().and_then(|name| teams.get(name)) else {

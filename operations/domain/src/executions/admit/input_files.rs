@@ -11,7 +11,7 @@ use super::{AdmittedExecution, Work};
 use crate::executions::record::files::{UNUSED_LIFETIME, links};
 use crate::executions::record::secrets;
 use crate::services::catalog::Plan;
-use crate::{DomainError, Rbac, Result, Services};
+use crate::{DomainError, Result, Services};
 
 /// Number of a file's latest executions among which a user must be able to view one.
 const MAX_CHECKED_LINKS: u64 = 100;
@@ -101,7 +101,7 @@ async fn find_for_user(services: &Services, user: &str, id: Id) -> Result<Option
     }
     let latest = Query::eq("file", id).order(Order::Desc("execution")).limit(MAX_CHECKED_LINKS);
     for link in services.store.find_all::<FileLink>(&latest).await? {
-        let Rbac::On(rights) = &services.rbac else { return Ok(Some(file.to_ref())) };
+        let Some(rights) = services.rbac.rights() else { return Ok(Some(file.to_ref())) };
         if let Some(execution) = services.store.read::<Execution>(link.execution).await?
             && rights.can_view_execution(services, Principal::parse(user), &execution).await?
         {

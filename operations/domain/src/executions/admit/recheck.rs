@@ -18,7 +18,7 @@ use crate::access::rights::{UserRights, require_execute};
 use crate::executions::record::ancestors::is_in_cleanup;
 use crate::executions::record::update::{advance, set_error, update};
 use crate::executions::wait::approval;
-use crate::{Denial, DomainError, Rbac, Result, Services};
+use crate::{Denial, DomainError, Result, Services};
 
 /// Start of the error of an execution that is no longer admitted.
 pub(crate) const NOT_STARTED: &str = "Not started. ";
@@ -27,7 +27,7 @@ const MAX_RENAMINGS: usize = 100;
 
 /// Returns the users for [`Execution::admitted_for`]. Teams aren't among them: they are looked up by their packs.
 pub(super) async fn entitled_users(services: &Services, work: &Work<'_>) -> Result<Vec<OwnedPrincipal>> {
-    let Rbac::On(rights) = &services.rbac else { return Ok(Vec::new()) };
+    let Some(rights) = services.rbac.rights() else { return Ok(Vec::new()) };
     let (action, users): (&str, Vec<Principal<'_>>) = match work {
         Work::Call(call) => {
             (&call.action, Vec::from_iter(call.requester.user().or(call.context.user.as_deref()).map(Principal::parse)))
@@ -90,8 +90,8 @@ pub(crate) async fn find_refusal(services: &Services, execution: &Execution) -> 
     if let Some(problem) = problem_of_action(services, execution).await? {
         return Ok(Some(DomainError::Invalid(format!("Action \"{}\" {problem}.", execution.action))));
     }
-    let Rbac::On(rights) = &services.rbac else { return Ok(None) };
-    match Box::pin(check_rights(services, &**rights, execution)).await {
+    let Some(rights) = services.rbac.current_rights().await? else { return Ok(None) };
+    match Box::pin(check_rights(services, rights, execution)).await {
         Ok(()) => Ok(None),
         Err(error @ DomainError::Store(_)) => Err(error),
         Err(refusal) => Ok((!Box::pin(is_in_cleanup(services, execution)).await?).then_some(refusal)),

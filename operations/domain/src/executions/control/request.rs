@@ -9,7 +9,7 @@ use super::{pause, steering};
 use crate::executions::record::ancestors::{ancestors, is_in_cleanup};
 use crate::executions::record::results::StoredResult;
 use crate::executions::{Requester, StoredExecution};
-use crate::{Denial, DomainError, Feature, Rbac, Result, Services};
+use crate::{Denial, DomainError, Feature, Result, Services};
 
 #[derive(Debug, Clone, Copy)]
 pub enum Change<'a> {
@@ -99,7 +99,7 @@ impl<'a> Control<'a> {
 
     /// Fails with [`DomainError::Forbidden`] unless the requester may make the change to this execution.
     pub async fn require_rights(&self, services: &Services, execution: &Execution) -> Result<()> {
-        let (Rbac::On(rights), Some(user)) = (&services.rbac, self.limited_user()) else { return Ok(()) };
+        let (Some(rights), Some(user)) = (services.rbac.rights(), self.limited_user()) else { return Ok(()) };
         if matches!(self.requester, Requester::User(_))
             && !rights.can_stop_execution(services, Principal::parse(user), execution).await?
         {

@@ -5,7 +5,7 @@
 use model::{Execution, Principal};
 
 use crate::executions::record::ancestors::ancestors;
-use crate::{Denial, DomainError, Rbac, Result, Services};
+use crate::{Denial, DomainError, Result, Services};
 
 /// A run of a team's action, with the team's further actions below it. Permission on a workflow covers its tasks.
 struct TeamRun {
@@ -61,7 +61,7 @@ async fn team_runs(services: &Services, execution: &Execution) -> Result<Vec<Tea
 }
 
 async fn require_insider(services: &Services, user: &str, run: Option<&TeamRun>) -> Result<()> {
-    let (Rbac::On(rights), Some(TeamRun { team, action, .. })) = (&services.rbac, run) else { return Ok(()) };
+    let (Some(rights), Some(TeamRun { team, action, .. })) = (services.rbac.rights(), run) else { return Ok(()) };
     let user = Principal::parse(user);
     // An offer may have been withdrawn since the execution began.
     if !rights.can_execute(user, action).await? || rights.has_only_as_shared(user, action).await? {

@@ -13,7 +13,7 @@ use crate::executions::admit::{ExecutionRequest, Origin, ParameterSource};
 use crate::executions::show::mask;
 use crate::secrets::masking::Masker;
 use crate::services::catalog::Plan;
-use crate::{Denial, Rbac, Result, Services};
+use crate::{Denial, Result, Services};
 
 /// The part of a request that decides its pool.
 #[derive(Debug, Clone, Default)]
@@ -114,7 +114,7 @@ impl Choice<'_> {
     /// Returns the inherited pool. A team's action doesn't follow another workflow to nodes that the team may not use.
     async fn inherited(&self) -> Result<PoolName> {
         let (request, pool) = (self.request, &self.request.pool.inherited);
-        if let (Rbac::On(rights), Some(team)) = (&self.services.rbac, self.team)
+        if let (Some(rights), Some(team)) = (self.services.rbac.rights(), self.team)
             && request.parent.is_some()
             && request.requesting_team.as_deref() != Some(team)
             && !rights.can_use_pool(Principal::parse(team), pool).await?
@@ -127,7 +127,7 @@ impl Choice<'_> {
     /// Fails if the request takes a team's action out of its pool, unless it comes from the team or a maintainer.
     async fn require_free_choice(&self) -> Result<()> {
         let (action, team) = (&self.plan.action, self.request.context.server.acting_team.get());
-        let (Rbac::On(rights), Some(team)) = (&self.services.rbac, team) else { return Ok(()) };
+        let (Some(rights), Some(team)) = (self.services.rbac.rights(), team) else { return Ok(()) };
         let has_pool = action.pool.is_some() || self.services.catalog.pack_pool(&action.pack).await?.is_some();
         if !has_pool
             || self.team == Some(self.user())
@@ -161,7 +161,7 @@ impl Choice<'_> {
 
     /// Fails unless the execution's user and the authors may use the pool.
     async fn require_permission(&self, pool: &PoolName, mut users: Vec<OwnedPrincipal>) -> Result<()> {
-        let Rbac::On(rights) = &self.services.rbac else { return Ok(()) };
+        let Some(rights) = self.services.rbac.rights() else { return Ok(()) };
         // Rules and their workflows run as the system user, whatever its roles are.
         let is_caller = matches!(self.request.source, ParameterSource::Caller);
         if is_caller || self.user() != self.services.settings.system_user {
@@ -185,7 +185,7 @@ pub async fn sensor_pool(services: &Services, sensor: &SensorType) -> Result<Poo
     let requires_keys = services.catalog.behavior(&sensor.pack).await?.requires_keys;
     let template = PoolTemplate { text, pack: &sensor.pack, user, requires_keys, authors: &[] };
     let pool = Box::pin(template.render(services, JsonMap::new())).await?;
-    if let (Rbac::On(rights), Some(user)) = (&services.rbac, team)
+    if let (Some(rights), Some(user)) = (services.rbac.rights(), team)
         && !pool.is_default()
         && !rights.can_use_pool(user.as_principal(), &pool).await?
     {

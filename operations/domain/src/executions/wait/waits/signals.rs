@@ -15,7 +15,7 @@ use store::{Batch, Condition, Order, Query, StoreExt};
 
 use super::settings::signal_name;
 use crate::access::rights::require_execute;
-use crate::{Denial, DomainError, Rbac, Result, Services};
+use crate::{Denial, DomainError, Result, Services};
 
 /// Runner type of `core.signal`.
 pub const RUNNER: &str = "signal";
@@ -112,7 +112,7 @@ async fn addressed_run(services: &Services, id: Id, senders: &[OwnedPrincipal]) 
 }
 
 async fn require_senders(services: &Services, senders: &[OwnedPrincipal], execution: &Execution) -> Result<()> {
-    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let Some(rights) = services.rbac.rights() else { return Ok(()) };
     let action = execution.governing_action().unwrap_or(&execution.action);
     let is_own = senders.iter().any(|sender| execution.context.requester() == Some(sender.as_principal()));
     let teams = rights.teams().await?;

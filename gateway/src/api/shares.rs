@@ -1,0 +1,103 @@
+//! Shares of actions.
+
+use api::Empty;
+use api::shares::{ActionShares, GetActionShares, NewShare, ShareAction, UnshareAction};
+use auth::rbac::shares::role_name;
+use auth::{Grants, Permission, Target};
+use domain::Feature;
+use model::{Action, Pack, Role, RoleAssignment};
+use store::{Batch, Order, Query as Find, StoreExt};
+
+use super::rbac_assignments::{note_resource, require_user};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
+use crate::lookup;
+
+/// Parameters of runners that decide what runs or where, with what each lets a caller do.
+const POWERFUL_PARAMETERS: [(&str, &str); 3] =
+    [("cmd", "run any command"), ("env", "run any command"), ("hosts", "choose any host")];
+
+impl Handler for GetActionShares {
+    const SPEC: Spec = Spec::new("List who may run an action.", RouteAccess::Admin);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ActionShares>> {
+        let action = ctx.by_ref::<Action>().await?;
+        Response::json(&shares(&ctx, &action).await?)
+    }
+}
+
+impl Handler for ShareAction {
+    const SPEC: Spec = Spec::new("Let a user run an action and see its results.", RouteAccess::Admin).only_for_people();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ActionShares>> {
+        ctx.services().require(Feature::DIRECT_ASSIGNMENTS)?;
+        let NewShare { user } = Self::body(&ctx)?;
+        let action = ctx.by_ref::<Action>().await?;
+        let role = role_name(&action.reference);
+        note_resource(&ctx, &user, &role);
+        if action.internal {
+            return Err(ApiError::bad_request("An internal action can't be shared: only its own pack may run it."));
+        }
+        require_user(&ctx, &user, "user").await?;
+        let share = RoleAssignment::direct(&user, &role, format!("Shared by {}", ctx.identity.user));
+        let mut batch = Batch::new();
+        batch.insert_or_ignore(&share);
+        ctx.services().store.commit(batch).await?;
+        ctx.gateway.publish_change::<RoleAssignment>(share.id);
+        Response::json(&shares(&ctx, &action).await?)
+    }
+}
+
+impl Handler for UnshareAction {
+    const SPEC: Spec = Spec::new("Stop sharing an action with a user.", RouteAccess::Admin).only_for_people();
+
+    /// Neither the action nor the user needs to exist any more.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        let Self { action, user } = self;
+        let found = lookup::by_ref::<Action>(ctx.services(), &action).await?;
+        let action = found.map_or(action, |found| found.doc.reference);
+        let role = role_name(&action);
+        note_resource(&ctx, &user, &role);
+        let id = RoleAssignment::derive_id(&user, &role, RoleAssignment::DIRECT_SOURCE);
+        if !ctx.services().store.remove::<RoleAssignment>(id).await? {
+            return Err(ApiError::not_found(format!("Action \"{action}\" isn't shared with \"{user}\".")));
+        }
+        ctx.gateway.publish_change::<RoleAssignment>(id);
+        Ok(Response::no_content())
+    }
+}
+
+async fn shares(ctx: &RequestContext, action: &Action) -> Result<ActionShares> {
+    let store = &*ctx.services().store;
+    let shares = Find::eq("role", role_name(&action.reference).as_str()).order(Order::Asc("user"));
+    let shares = store.find_all::<RoleAssignment>(&shares).await?;
+    let mut roles = store.find_all::<Role>(&Find::eq("system", false).order(Order::Asc("name"))).await?;
+    let target = Target::action(&action.reference);
+    roles.retain(|role| Grants::from_roles([&role.doc]).can_on(Permission::ActionExecute, &target));
+    let team = ctx.services().rbac.teams().await?.of_pack(&action.pack).map(|team| team.name.clone());
+    let mut warnings = parameter_warnings(action);
+    let pack = store.find_first::<Pack>(&Find::eq("ref", action.pack.as_str())).await?;
+    let pool = action.pool.clone().or_else(|| pack?.doc.pool);
+    if let Some(pool) = pool.filter(|pool| pool != "default" && team.is_none()) {
+        warnings.push(format!("The action runs in the pool {pool}, so its users also need a role with pool_use."));
+    }
+    Ok(ActionShares {
+        users: shares.into_iter().filter(|row| row.is_direct()).map(|row| row.doc.user).collect(),
+        roles: roles.into_iter().map(|role| role.doc.name).collect(),
+        team,
+        warnings,
+    })
+}
+
+fn parameter_warnings(action: &Action) -> Vec<String> {
+    if !["-cmd", "-script"].iter().any(|kind| action.runner_type.ends_with(kind)) {
+        return Vec::new();
+    }
+    let is_open = |name: &str| {
+        let schema = action.parameters.get(name).filter(|schema| schema["immutable"] != true);
+        let schema = schema.filter(|schema| schema["enum"].is_null() && schema["choices"].is_null());
+        // Admission protects the defaults that are an action's code.
+        schema.is_some_and(|schema| name == "hosts" || schema["default"].is_null())
+    };
+    let open = POWERFUL_PARAMETERS.iter().filter(|(name, _)| is_open(name));
+    open.map(|(name, effect)| format!("The parameter {name} lets the users of this action {effect}.")).collect()
+}

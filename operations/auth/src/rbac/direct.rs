@@ -1,0 +1,41 @@
+//! Direct assignments, which administrators make one by one instead of in definitions.
+
+use model::RoleAssignment;
+use store::{Batch, Order, Query, Store, StoreError, StoreExt};
+
+use super::apply::version;
+use super::shares::shared_action;
+use super::{ADMIN, Definitions, SYSTEM_ADMIN, ensure_system_roles};
+
+pub fn is_admin_role(role: &str) -> bool {
+    [ADMIN, SYSTEM_ADMIN].contains(&role)
+}
+
+/// Returns a batch that conflicts with every later change of the definitions, and with other such batches.
+pub async fn guarded_batch(store: &dyn Store) -> Result<Batch, StoreError> {
+    ensure_system_roles(store).await?;
+    let mut batch = Batch::new();
+    if let Some(version) = version(store).await? {
+        batch.update(&version);
+    }
+    Ok(batch)
+}
+
+/// Returns a warning for each role that a user has directly, although the definitions don't assign it.
+pub async fn kept_warnings(store: &dyn Store, definitions: &Definitions) -> Result<Vec<String>, StoreError> {
+    let direct = Query::eq("source", RoleAssignment::DIRECT_SOURCE).order(Order::Asc("user"));
+    let is_defined = |row: &RoleAssignment| {
+        let mut files = definitions.assignments.iter();
+        files.any(|file| file.enabled && file.username == row.user && file.roles.contains(&row.role))
+    };
+    let rows = store.find_all::<RoleAssignment>(&direct).await?;
+    Ok(rows.iter().filter(|row| !is_defined(&row.doc)).filter_map(|row| kept_warning(&row.doc)).collect())
+}
+
+/// Says that an assignment outlasts the definitions; `None` for a share, and for an assignment that doesn't.
+pub fn kept_warning(assignment: &RoleAssignment) -> Option<String> {
+    let RoleAssignment { user, role, .. } = assignment;
+    (assignment.is_direct() && shared_action(assignment).is_none()).then(|| {
+        format!("{user} keeps the directly assigned role {role}; `st2 rbac unassign {user} {role}` removes it")
+    })
+}
