@@ -9,7 +9,8 @@ import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { useKeptText } from "../ui/useKeptText.ts";
 import { loadYaml } from "../ui/yaml.ts";
 import { textOfDefinitions, withSources } from "./definitions.ts";
-import { Header, WithoutRoles } from "./Header.tsx";
+import { Header } from "./Header.tsx";
+import { RbacOffer } from "./RbacSwitch.tsx";
 
 /** Definitions as a text, with the version that it shows. */
 interface Stored {
@@ -35,7 +36,7 @@ export function DefinitionsPage(): ReactNode {
   return (
     <div className="page">
       <Header />
-      <WithoutRoles />
+      <RbacOffer />
       {stored.isPending && <Skeleton />}
       {stored.error && <Failure error={stored.error} retry={stored.refetch} />}
       {stored.data === null && <Notice title="Upgrade this node to view definitions" />}

@@ -6,8 +6,9 @@ import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { hasWords } from "../ui/words.ts";
 import { describePermissions, describeResource } from "./describe.ts";
-import { Header, WithoutRoles } from "./Header.tsx";
+import { Header } from "./Header.tsx";
 import { assignmentsQuery, rolesQuery } from "./queries.ts";
+import { RbacOffer } from "./RbacSwitch.tsx";
 
 const route = getRouteApi("/access/roles");
 
@@ -41,7 +42,7 @@ export function RolesPage(): ReactNode {
           onChange={q => void navigate({ search: { q }, replace: true })}
         />
       </Header>
-      <WithoutRoles />
+      <RbacOffer />
       {roles.isPending && <Skeleton />}
       {error && <Failure error={error} retry={roles.refetch} />}
       {roles.data && found.length === 0 && (

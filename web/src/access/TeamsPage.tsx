@@ -8,8 +8,9 @@ import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { hasWords } from "../ui/words.ts";
-import { Header, WithoutRoles } from "./Header.tsx";
+import { Header } from "./Header.tsx";
 import { teamsQuery } from "./queries.ts";
+import { RbacOffer } from "./RbacSwitch.tsx";
 import { TeamForm } from "./TeamForm.tsx";
 import { TEAM_FIELDS, valuesOf } from "./teamFields.ts";
 
@@ -38,7 +39,7 @@ export function TeamsPage(): ReactNode {
           </button>
         )}
       </Header>
-      <WithoutRoles />
+      <RbacOffer />
       {isPending && <Skeleton />}
       {error && <Failure error={error} retry={refetch} />}
       {data === null && <Notice title="Upgrade this node to use teams" />}

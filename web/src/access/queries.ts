@@ -1,4 +1,4 @@
-import { queryOptions } from "@tanstack/react-query";
+import { type QueryClient, queryOptions } from "@tanstack/react-query";
 import {
   hasRoles,
   listAssignments,
@@ -19,8 +19,14 @@ export const usersQuery = queryOptions({
 export const hasRolesQuery = queryOptions({
   queryKey: ["has roles"],
   queryFn: ({ signal }) => hasRoles(signal),
-  staleTime: Number.POSITIVE_INFINITY,
 });
+
+/** Reloads everything that shows the roles of users. */
+export async function refreshAssignments(client: QueryClient): Promise<void> {
+  await Promise.all(
+    ["shares", "role assignments", "users"].map(key => client.invalidateQueries({ queryKey: [key] })),
+  );
+}
 
 export const assignmentsQuery = (user?: string) =>
   queryOptions({
