@@ -63,7 +63,8 @@ packs:
   configSecretNames: []
   overrides: {}
 rbac:
-  enabled: false
+  # true applies the definitions below, and false keeps RBAC off. Without either, `st2 rbac enable` turns it on.
+  enabled: null
   roles: {}
   assignments:
     st2admin.yaml: {username: st2admin, roles: [system_admin]}

@@ -51,6 +51,13 @@ class Rendering(unittest.TestCase):
                 run("helm", "lint", "--strict", CHART, *values)
                 self.assertEqual(template(*values), template(*values, "--is-upgrade"))
 
+    def test_rbac_is_configured_only_if_a_value_says_so(self):
+        for values, expected in [((), None), (("--set=rbac.enabled=false",), False), (VARIANTS[1], True)]:
+            with self.subTest(values):
+                texts = [(found.get("data") or {}).get("squall.toml") for found in render(*values).values()]
+                settings = {tomllib.loads(text).get("rbac", {}).get("enable") for text in texts if text}
+                self.assertEqual(settings, {expected})
+
     def test_squall_accepts_each_configuration_and_one_workload_serves_the_default_pool(self):
         for values in VARIANTS:
             with self.subTest(values):

@@ -42,7 +42,9 @@
 node.data_dir: /var/lib/squall
 node.stop_delay: {{ int $node.stopDelaySeconds }}s
 node.stop_timeout: {{ int $node.drainSeconds }}s
+{{- if kindIs "bool" $root.Values.rbac.enabled }}
 rbac.enable: {{ $root.Values.rbac.enabled }}
+{{- end }}
 {{- range $setting, $secret := include "squall.secretFiles" . | fromJson }}
 {{ $setting }}: /run/squall/secrets/{{ $setting }}
 {{- end }}
@@ -85,7 +87,7 @@ cluster.peers:
 {{- if $root.Values.ingress.enabled }}{{ $_ := set $config.api "allow_host" $root.Values.ingress.hosts }}{{ end -}}
 {{- include "squall.override" (list $config (last .).config) -}}
 {{- $derived := include "squall.derivedSettings" . | fromYaml -}}
-{{- $reserved := list "node.name" "listen.combined" "cluster.advertise" "cluster.listen" "store.url" "bus.urls" "workflow.url" -}}
+{{- $reserved := list "node.name" "listen.combined" "cluster.advertise" "cluster.listen" "store.url" "bus.urls" "workflow.url" "rbac.enable" -}}
 {{- range $setting := concat (keys $derived) $reserved | uniq | sortAlpha -}}
   {{- $path := splitList "." $setting -}}
   {{- $section := get $config (first $path) | default dict -}}

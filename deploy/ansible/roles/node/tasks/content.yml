@@ -6,7 +6,7 @@
 
 - name: Define roles
   ansible.builtin.include_tasks: rbac.yml
-  when: st2_rbac_enable | bool
+  when: st2_rbac_enable is not none and st2_rbac_enable | bool
   run_once: true
 
 - name: Install packs

@@ -51,7 +51,8 @@ st2_system_user: stanley
 st2_system_user_in_sudoers: true
 st2_ssh_key_file: "/home/{{ st2_system_user }}/.ssh/{{ st2_system_user }}_rsa"
 # Roles: { roles: [...], assignments: [...], mappings: [...], teams: [...] }, each as in the definition files.
-st2_rbac_enable: false
+# true applies st2_rbac, and false keeps RBAC off. Without either, `st2 rbac enable` turns it on.
+st2_rbac_enable: null
 st2_rbac: {}
 # Logins with LDAP: { backend_kwargs: { host: ..., bind_dn: ..., bind_password: ..., base_ou: ..., group_dns: [...] } }.
 st2_ldap_enable: false

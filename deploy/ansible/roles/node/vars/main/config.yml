@@ -29,6 +29,7 @@ node_config: >-
      | combine({} if squall_pack_configs is none else {'content': {'configs_dir': node_config_dir ~ '/configs'}}, recursive=true)
      | combine({} if squall_pack_overrides is none else {'content': {'overrides_dir': node_config_dir ~ '/overrides'}}, recursive=true)
      | combine({} if squall_pools == ['default'] else {'runners': {'pools': squall_pools}}, recursive=true)
+     | combine({} if st2_rbac_enable is none else {'rbac': {'enable': st2_rbac_enable | bool}}, recursive=true)
      | combine(squall_config, recursive=true) }}
 
 node_config_common:
@@ -38,8 +39,6 @@ node_config_common:
     python_user: "{{ st2_system_user }}"
   ssh:
     key_file: "{{ st2_ssh_key_file }}"
-  rbac:
-    enable: "{{ st2_rbac_enable | bool }}"
   garbage_collector:
     action_executions_ttl: 90d
     trigger_instances_ttl: 90d
