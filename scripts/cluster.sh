@@ -6,13 +6,14 @@
 #
 # TRIAL_PORT (21000): port of the load balancer. Node i uses this + 10 i for HTTP, and the next port for other nodes.
 # TRIAL_MONGO_MEMBERS (1): number of members of MongoDB's replica set.
+# SQUALL_TEST_BIN_DIR: directory of the programs, by default that of the debug build.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 base=${TRIAL_PORT:-21000}
 members=${TRIAL_MONGO_MEMBERS:-1}
 names=(n1 n2 n3)
-bin=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}/debug
+bin=${SQUALL_TEST_BIN_DIR:-${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}/debug}
 root=$PWD/target/cluster
 haproxy=$(command -v haproxy || echo /usr/sbin/haproxy)
 

@@ -1,6 +1,11 @@
 #!/usr/bin/env bash
-# Breaks the cluster of `make cluster` while a browser has its pages open, and checks what they say. The cluster is new,
-# and is removed afterwards.
+# Tests the web UI on the cluster of `make cluster`: test-web-cluster.sh [handover] [faults]; both by default. Each gets a
+# new cluster, which is removed afterwards.
+#
+# handover: turns a script into an action, schedules it, and shares it with a new user.
+# faults: breaks the cluster while pages are open, and checks what they say.
+#
+# SQUALL_TEST_BIN_DIR: directory of programs that are already built, with the UI embedded.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/node.sh
@@ -9,6 +14,15 @@ if [ -e target/cluster/env ]; then
     echo "test-web-cluster: a trial cluster is running: make cluster-down removes it" >&2
     exit 1
 fi
-trap 'make cluster-down' EXIT
-make cluster
-(cd web && npm run test:cluster)
+[ $# -gt 0 ] || set -- handover faults
+trap 'scripts/cluster.sh down' EXIT
+for name in "$@"; do
+    if [ -n "${SQUALL_TEST_BIN_DIR:-}" ]; then scripts/cluster.sh up; else make cluster; fi
+    if [ "$name" = faults ]; then
+        (cd web && npm run test:cluster)
+    else
+        SQUALL_TEST_URL=http://127.0.0.1:${TRIAL_PORT:-21000} \
+            SQUALL_TEST_PASSWORD=$(cat target/cluster/nodes/n1/data/admin-password) scripts/test-web.sh "$name"
+    fi
+    scripts/cluster.sh down
+done
