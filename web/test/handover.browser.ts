@@ -9,7 +9,8 @@ import { checkAccessibility, launch, picture, signIn, visit } from "./browser.ts
 import { expectInvalid } from "./fields.ts";
 import { exportValidPack } from "./validation.ts";
 
-const SCRIPT = '#!/bin/sh\necho "Cleared the cache of $CUSTOMER"\ntest "$TOKEN" != hunter2 || echo Authorized\n';
+const SCRIPT =
+  '#!/bin/sh\necho "Cleared the cache of $CUSTOMER"\ntest "$TOKEN" != hunter2 || echo Authorized\n';
 const ACTION_PAGE = "/actions/scripts.clear_cache";
 const CUSTOMER = `O'Brien & "Söhne" $(id)`;
 const PHONE = { viewport: { width: 375, height: 740 }, isMobile: true, hasTouch: true };
