@@ -12,7 +12,7 @@ use model::Duty;
 use serde::{Deserialize, Serialize};
 
 use super::command::{CommandError, Response};
-use super::{NodeId, SessionState, State};
+use super::{NodeId, SessionState, State, name_of};
 
 /// Holder of a duty or sensor: a session rather than a node, so the lease ends with the session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,7 +69,12 @@ impl State {
                 && let Some(state) = self.duties.get_mut(&duty)
             {
                 state.wanted_by = Some(next);
-                tracing::info!(duty = duty.as_str(), node = format!("{next:x}"), "duty handover requested");
+                log_change!(
+                    self,
+                    duty = duty.as_str(),
+                    node = name_of(&self.sessions, next),
+                    "duty handover requested"
+                );
             }
         }
     }
@@ -134,7 +139,7 @@ impl State {
         let state = self.duties.entry(duty).or_default();
         let epoch = state.epoch.max(self.founded) + 1;
         *state = DutyState { epoch, holder: Some(Holder { node, session }), wanted_by: None };
-        tracing::info!(duty = duty.as_str(), node = format!("{node:x}"), epoch, "duty assigned");
+        log_change!(self, duty = duty.as_str(), node = name_of(&self.sessions, node), epoch, "duty assigned");
     }
 
     /// Number of duties that the node holds or will get, without those that it should hand over.

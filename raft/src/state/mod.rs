@@ -13,6 +13,15 @@
 //! needs a new command. New fields are `#[serde(default)]`, so that older snapshots can be read, and are omitted while
 //! they have their default, so that a state without newer commands is written as in older releases.
 
+/// Logs a change of a [`State`], unless the command is being replayed.
+macro_rules! log_change {
+    ($state:ident, $($event:tt)+) => {
+        if !$state.is_replaying {
+            tracing::info!($($event)+);
+        }
+    };
+}
+
 mod certificates;
 mod command;
 mod duties;
@@ -140,6 +149,9 @@ pub struct State {
     pub agreed: BTreeMap<String, Secret>,
     #[serde(default, skip_serializing_if = "RefusedCertificates::is_empty")]
     pub refused_certificates: RefusedCertificates,
+    /// Set only during [`State::replay_in`].
+    #[serde(skip)]
+    is_replaying: bool,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref)] // serde's signature
@@ -152,7 +164,20 @@ fn check_key(key: &str) -> Result<(), CommandError> {
     if (1..=MAX_KEY_BYTES).contains(&key.len()) { Ok(()) } else { Err(CommandError::BadKey) }
 }
 
+/// Returns the name of a node that has a session, for log messages.
+fn name_of(sessions: &BTreeMap<NodeId, SessionState>, node: NodeId) -> &str {
+    sessions.get(&node).map_or("", |session| &session.name)
+}
+
 impl State {
+    /// Like [`Self::apply_in`], but logs nothing: the entry is from before this node's start.
+    pub fn replay_in(&mut self, term: u64, command: &Command) -> (Response, Vec<GrantEvent>) {
+        self.is_replaying = true;
+        let applied = self.apply_in(term, command);
+        self.is_replaying = false;
+        applied
+    }
+
     /// Applies a committed command from an entry of the given term.
     pub fn apply_in(&mut self, term: u64, command: &Command) -> (Response, Vec<GrantEvent>) {
         if command.decided_in().is_some_and(|decided| decided != term) {
@@ -202,7 +227,7 @@ impl State {
             Command::SetVersion { version } => {
                 if *version > self.agreed_version() {
                     self.format = *version;
-                    tracing::info!(version, "all members read commands of this version");
+                    log_change!(self, version, "all members read commands of this version");
                     self.assign_duties();
                 }
                 Ok(Response::Done)
@@ -283,7 +308,7 @@ impl State {
         self.last_session_epoch += 1;
         let epoch = self.last_session_epoch;
         self.sessions.insert(node, SessionState { epoch, ..session });
-        tracing::info!(node = format!("{node:x}"), epoch, "session began");
+        log_change!(self, node = name_of(&self.sessions, node), epoch, "session began");
         self.reassign();
         Ok(Response::Session { epoch })
     }
@@ -301,11 +326,11 @@ impl State {
 
     /// Removes a session with its duties and sensors; the caller assigns them again.
     fn remove_session(&mut self, node: NodeId, epoch: u64, expired: bool) {
+        log_change!(self, node = name_of(&self.sessions, node), epoch, expired, "session ended");
         self.sessions.remove(&node);
         let holder = Holder { node, session: epoch };
         self.drop_duties(holder);
         self.drop_sensors(holder);
-        tracing::info!(node = format!("{node:x}"), epoch, expired, "session ended");
     }
 
     /// Assigns free duties and sensors, and requests handovers, after the sessions have changed.
@@ -322,7 +347,12 @@ impl State {
         }
         session.suspended = true;
         session.lease_generation += 1;
-        tracing::info!(node = format!("{node:x}"), epoch, "session suspended, its duties and sensors are free");
+        log_change!(
+            self,
+            node = name_of(&self.sessions, node),
+            epoch,
+            "session suspended, its duties and sensors are free"
+        );
         let holder = Holder { node, session: epoch };
         self.drop_duties(holder);
         self.drop_sensors(holder);
@@ -336,14 +366,14 @@ impl State {
             return Err(CommandError::StaleCommand);
         }
         session.suspended = false;
-        tracing::info!(node = format!("{node:x}"), epoch, "session resumed");
+        log_change!(self, node = name_of(&self.sessions, node), epoch, "session resumed");
         self.reassign();
         Ok(Response::Done)
     }
 
     fn drain(&mut self, node: NodeId, epoch: u64) -> Result<Response, CommandError> {
         self.live_mut(node, epoch)?.draining = true;
-        tracing::info!(node = format!("{node:x}"), epoch, "session drains");
+        log_change!(self, node = name_of(&self.sessions, node), epoch, "session drains");
         for state in self.duties.values_mut().filter(|state| state.wanted_by == Some(node)) {
             state.wanted_by = None;
         }

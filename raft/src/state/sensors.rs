@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::command::{CommandError, Response};
 use super::duties::Holder;
-use super::{NodeId, SessionState, State, check_key};
+use super::{NodeId, SessionState, State, check_key, name_of};
 
 pub const MAX_SENSORS: usize = 10_000;
 pub const SENSORS_ROLE: &str = "sensors";
@@ -46,12 +46,6 @@ pub struct SensorState {
 impl SensorState {
     pub(super) fn can_run_on(&self, name: &str) -> bool {
         self.nodes.is_empty() || self.nodes.contains(name)
-    }
-
-    fn log_stop(&self, sensor: &str) {
-        if let Some(holder) = self.holder {
-            tracing::info!(sensor, node = format!("{:x}", holder.node), "sensor stop requested");
-        }
     }
 }
 
@@ -118,8 +112,11 @@ impl State {
         self.sensor_revision += 1;
         for (sensor, state) in &mut self.sensors {
             let unwanted = !refs.contains(sensor);
-            if unwanted && !state.unwanted {
-                state.log_stop(sensor);
+            if unwanted
+                && !state.unwanted
+                && let Some(Holder { node, .. }) = state.holder
+            {
+                log_change!(self, sensor, node = name_of(&self.sessions, node), "sensor stop requested");
             }
             state.unwanted = unwanted;
         }
@@ -174,8 +171,11 @@ impl State {
         let moving = self.choose_moves(&mut targets);
         for (sensor, state) in self.sensors.iter_mut().filter(|(_, state)| state.holder.is_some() && !state.unwanted) {
             let moves = moving.contains(sensor);
-            if moves && !state.moves {
-                state.log_stop(sensor);
+            if moves
+                && !state.moves
+                && let Some(Holder { node, .. }) = state.holder
+            {
+                log_change!(self, sensor, node = name_of(&self.sessions, node), "sensor stop requested");
             }
             state.moves = moves;
         }
@@ -252,7 +252,7 @@ impl State {
             state.holder = Some(Holder { node, session: session.epoch });
             state.moves = false;
             *targets.load.entry(node).or_default() += 1;
-            tracing::info!(sensor, node = format!("{node:x}"), epoch = state.epoch, "sensor assigned");
+            log_change!(self, sensor, node = name_of(&self.sessions, node), epoch = state.epoch, "sensor assigned");
         }
     }
 }

@@ -64,6 +64,10 @@ impl LogStore {
         }
     }
 
+    pub fn last_entry(&self) -> Option<LogId> {
+        self.memory.lock().entries.last_key_value().map(|(_, entry)| entry.log_id)
+    }
+
     async fn enqueue(&self, write: Write) -> io::Result<()> {
         let queue = self.file.lock().as_ref().map(|file| file.queue.clone()).ok_or_else(closed)?;
         queue.send(write).await.map_err(|_| closed())

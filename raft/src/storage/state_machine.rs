@@ -60,6 +60,8 @@ pub struct ReplicatedStateMachine {
     applied: Arc<RwLock<Applied>>,
     log: LogStore,
     notifier: ApplyNotifier,
+    /// The last entry that was in the log when it was opened.
+    replayed_until: Option<LogId>,
 }
 
 /// Notifications about applied entries.
@@ -96,7 +98,7 @@ impl ReplicatedStateMachine {
         }
         // Subscribers may have missed grants since the previous state machine.
         notifier.grants.send(GrantEvent::Lost);
-        Ok(Self { applied: Arc::new(RwLock::new(applied)), log, notifier })
+        Ok(Self { applied: Arc::new(RwLock::new(applied)), replayed_until: log.last_entry(), log, notifier })
     }
 
     pub fn reader(&self) -> StateReader {
@@ -141,7 +143,10 @@ impl RaftStateMachine<TypeConfig> for ReplicatedStateMachine {
                 let response = match entry.payload {
                     EntryPayload::Blank => Response::Done,
                     EntryPayload::Normal(proposal) => {
-                        let (response, events) = applied.state.apply_in(entry.log_id.leader_id.term, &proposal.command);
+                        let is_new = Some(entry.log_id) > self.replayed_until;
+                        let apply = if is_new { State::apply_in } else { State::replay_in };
+                        let (response, events) =
+                            apply(&mut applied.state, entry.log_id.leader_id.term, &proposal.command);
                         events.into_iter().for_each(|event| self.notifier.grants.send(event));
                         response
                     }
