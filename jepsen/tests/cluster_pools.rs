@@ -100,8 +100,9 @@ async fn work_stays_in_its_pool_and_users_take_turns() -> Result<()> {
     assert!(earlier < FLOOD / 4, "{earlier} executions ran first");
     until(&api, zoned_state, |sensor| sensor["state"] == "running" && sensor["node"] == inside).await;
 
-    // Without the broker, a node runs its requests itself, but only those for its own pools. The others outlast it.
+    // Without the broker, each runner takes the work of its own pools. A request outlasts the node that accepted it.
     lab.rabbit.brokers[0].process.kill()?;
+    expect_run_on(&api, &noop("dmz").await?, &inside).await;
     let waiting = noop("dmz").await?;
     expect_run_on(&api, &noop("default").await?, &outside).await;
     lab.kill(0);

@@ -6,12 +6,13 @@ use std::sync::Arc;
 use bus::{BusError, Job, Queue};
 use domain::Services;
 use domain::cluster::jobs;
-use domain::executions::{can_restart_workflow, is_external, pools};
+use domain::executions::{NextStep, can_restart_workflow, is_external, next_step, pools};
 use model::{Execution, PoolName, Resource, Status, Timestamp, TriggerInstance, Versioned};
 use store::Condition::{Either, Ge, Gt, IdAfter, Le};
 use store::{Order, PARSED_PAGE_BYTES, Query};
 use tokio::time::Instant;
 
+use super::bus_outage::BusOutage;
 use super::job_decider::{Cursor, Decision, JobDecider, Notice, Page};
 use super::workflows::{WorkflowCheck, WorkflowChecks};
 use crate::Result;
@@ -23,15 +24,33 @@ type Lane = (Queue, PoolName);
 /// The contents of a page, and its cursor if more may follow.
 type Found<T> = (Vec<T>, Option<Cursor>);
 
+/// Without a bus, the pause after a sweep is at least this multiple of its duration.
+const PAUSE_FACTOR: u32 = 3;
+
+/// The role for which a node sweeps. Without a bus, a job stays on its node, so each role takes only its own work.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sweeper {
+    /// Enqueues all work while the bus works.
+    Scheduler,
+    /// Enqueues nothing while the bus works.
+    Runner,
+}
+
 pub(super) struct LostJobs<'a> {
     services: &'a Services,
     settings: &'a RecoverySettings,
+    sweeper: Sweeper,
+    outage: BusOutage<'a>,
+    has_bus: bool,
+    /// Earliest time of the next sweep without a bus. These read past the other role's work, however much there is.
+    paused_until: Instant,
     deciders: HashMap<Lane, JobDecider>,
 }
 
 impl<'a> LostJobs<'a> {
-    pub(super) fn new(services: &'a Services, settings: &'a RecoverySettings) -> Self {
-        Self { services, settings, deciders: HashMap::new() }
+    pub(super) fn new(services: &'a Services, settings: &'a RecoverySettings, sweeper: Sweeper) -> Self {
+        let (outage, paused_until) = (BusOutage::new(&*services.bus), Instant::now());
+        Self { services, settings, sweeper, outage, has_bus: true, paused_until, deciders: HashMap::new() }
     }
 
     pub(super) fn is_behind(&self) -> bool {
@@ -45,18 +64,32 @@ impl<'a> LostJobs<'a> {
         notice: impl Fn(Queue) -> Option<Notice>,
         checks: &mut WorkflowChecks,
     ) -> Result<()> {
+        let has_bus = !self.outage.is_ongoing().await;
+        if std::mem::replace(&mut self.has_bus, has_bus) != has_bus {
+            // The jobs that were enqueued before may be out of reach now.
+            self.deciders.clear();
+        }
         let common = [Queue::Rules, Queue::PostRun].map(|queue| (queue, PoolName::default()));
-        let lanes = Vec::from_iter(pools.into_iter().map(|pool| (Queue::Schedule, pool)).chain(common));
+        let lanes: Vec<Lane> = match self.sweeper {
+            Sweeper::Scheduler => pools.into_iter().map(|pool| (Queue::Schedule, pool)).chain(common).collect(),
+            Sweeper::Runner if has_bus => return Ok(()),
+            Sweeper::Runner => pools.into_iter().map(|pool| (Queue::Run, pool)).collect(),
+        };
+        let began = Instant::now();
+        let is_due = has_bus || self.paused_until <= began;
         let (mut known, mut outcome) = (std::mem::take(&mut self.deciders), Ok(()));
         for lane in lanes {
             let now = Instant::now();
             let mut decider = known.remove(&lane).unwrap_or_else(|| JobDecider::new(self.settings, now));
             notice(lane.0).into_iter().for_each(|notice| decider.notify(notice, now));
             // After an error, the others still get their notices.
-            if outcome.is_ok() {
+            if is_due && outcome.is_ok() {
                 outcome = self.sweep_lane(&lane, &mut decider, checks).await;
             }
             self.deciders.insert(lane, decider);
+        }
+        if is_due {
+            self.paused_until = Instant::now() + began.elapsed() * PAUSE_FACTOR;
         }
         outcome
     }
@@ -89,8 +122,22 @@ impl<'a> LostJobs<'a> {
     async fn has_room(&self, (queue, pool): &Lane) -> bool {
         let is_short = |len: Result<usize, BusError>| len.is_ok_and(|waiting| waiting < self.settings.queue_below);
         let (bus, queue) = (&self.services.bus, *queue);
-        // The scheduler passes most executions on to the runners at once.
-        is_short(bus.queue_len(queue).await) && (queue != Queue::Schedule || is_short(bus.pool_queue_len(pool).await))
+        match queue {
+            Queue::Run => is_short(bus.pool_queue_len(pool).await),
+            // The scheduler passes most executions on to the runners at once.
+            Queue::Schedule if self.has_bus => {
+                is_short(bus.queue_len(queue).await) && is_short(bus.pool_queue_len(pool).await)
+            }
+            _ => is_short(bus.queue_len(queue).await),
+        }
+    }
+
+    /// Returns the queue for an execution that no runner has claimed. Without a bus, a scheduler couldn't pass it on.
+    async fn queue_for_unclaimed(&self, execution: &Execution) -> Queue {
+        // The scheduler reports an error.
+        let can_start =
+            !self.has_bus && matches!(Box::pin(next_step(self.services, execution)).await, Ok(NextStep::Run));
+        if can_start { Queue::Run } else { Queue::Schedule }
     }
 
     async fn read_jobs(&self, lane: &Lane, page: Page, checks: &mut WorkflowChecks) -> Result<Found<(Queue, Job)>> {
@@ -105,13 +152,14 @@ impl<'a> LostJobs<'a> {
             let job = jobs::execution_job(execution.clone());
             match execution.status {
                 _ if lane.0 == Queue::PostRun => due.push((Queue::PostRun, job)),
-                status if status.is_unclaimed() => due.push((Queue::Schedule, job)),
+                status if status.is_unclaimed() => due.push((self.queue_for_unclaimed(&execution).await, job)),
                 _ if can_restart_workflow(&execution) || is_external(&execution) => due.push((Queue::Run, job)),
                 Status::Pending => checks.add(WorkflowCheck::Inquiry(execution.id)),
                 // The others are judged by their claims.
                 _ => {}
             }
         }
+        due.retain(|(queue, _)| self.has_bus || *queue == lane.0);
         Ok((due, after))
     }
 
@@ -128,7 +176,7 @@ impl<'a> LostJobs<'a> {
             Some((at, id)) => Query::filter(Ge("check_at", at.into())).and(Either(vec![later(at)], vec![IdAfter(id)])),
             None => Query::filter(later(from)),
         };
-        if *queue == Queue::Schedule {
+        if matches!(queue, Queue::Schedule | Queue::Run) {
             query.conds.extend(pools::condition(self.services, pool).await?);
         }
         Ok(query.and(Le("check_at", until.into())).order(Order::Asc("check_at")))

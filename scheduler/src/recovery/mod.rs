@@ -25,11 +25,14 @@
 //! Workflows and permits are handled beside the sweep: their state may be unavailable, and that must not delay anything
 //! else.
 //!
+//! While the bus is unavailable, [each runner](run_pool_sweeper) makes the sweep for the executions that it can start.
+//!
 //! [`job_decider`] and [`runner_decider`] decide; `lost_jobs` and `lost_runners` do the I/O. Queueing writes nothing.
 //!
 //! The [dead letter handler](run_dead_letter_handler) beside it ends jobs that were delivered too often.
 
 mod backoff;
+mod bus_outage;
 pub(crate) mod dead_letters;
 pub mod job_decider;
 mod lost_jobs;
@@ -88,6 +91,12 @@ pub fn run_backup_scheduler(
         });
         tokio::join!(on_duty, cancel.run_until_cancelled(standing_in));
     })
+}
+
+/// Takes executions for this node's runners from the store while the bus is unavailable, until `cancel`. Every node with
+/// runners and a message broker runs this role.
+pub fn run_pool_sweeper(services: Arc<Services>, settings: RecoverySettings, cancel: CancellationToken) -> Role {
+    Box::pin(async move { sweep::without_bus(&services, &settings, &cancel).await })
 }
 
 /// Counts executions that recovery has ended with this status. An alert on a counter that rises misses the first ones if

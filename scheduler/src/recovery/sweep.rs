@@ -1,4 +1,5 @@
-//! The loops that look for lost runners and lost jobs: one for the holder of the duty, one for nodes without a majority.
+//! The loops that look for lost runners and lost jobs: for the holder of the duty, for nodes without a majority, and for
+//! runners without a bus.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::LiveSessions;
 use super::job_decider::Notice;
-use super::lost_jobs::LostJobs;
+use super::lost_jobs::{LostJobs, Sweeper};
 use super::lost_runners::LostRunners;
 use super::pools::check_pool;
 use super::runner_decider::LastCheck;
@@ -33,7 +34,8 @@ pub(super) async fn on_duty(
     live: &LiveSessions,
     stop: &CancellationToken,
 ) {
-    let (mut runners, mut jobs) = (LostRunners::new(services, settings), LostJobs::new(services, settings));
+    let (mut runners, mut jobs) =
+        (LostRunners::new(services, settings), LostJobs::new(services, settings, Sweeper::Scheduler));
     let (mut checks, mut last, mut loss) = (WorkflowChecks::default(), LastCheck::default(), None);
     Queue::ALL.into_iter().for_each(|queue| services.backlog.report(queue));
     loop {
@@ -82,13 +84,25 @@ pub(super) async fn without_majority(
 ) {
     while session.wait_for(Option::is_none).await.is_ok() {
         sleep(settings.interval * GRACE_INTERVALS).await;
-        let mut jobs = LostJobs::new(services, settings);
+        let mut jobs = LostJobs::new(services, settings, Sweeper::Scheduler);
         while timeout(settings.interval, session.wait_for(Option::is_some)).await.is_err() {
             let sweep = async {
                 let pools = services.catalog.pools().await?.iter().map(|pool| pool.name.clone()).collect();
                 jobs.sweep(pools, |_| Some(Notice::NoMajority), &mut WorkflowChecks::default()).await
             };
             report(sweep.await);
+        }
+    }
+}
+
+/// Enqueues the due executions of this node's pools for its own runners, whenever the bus is unavailable. Several nodes
+/// may enqueue the same one, and only one claim succeeds.
+pub(super) async fn without_bus(services: &Services, settings: &RecoverySettings, stop: &CancellationToken) {
+    let mut jobs = LostJobs::new(services, settings, Sweeper::Runner);
+    while pause(settings.interval, stop).await {
+        let (pools, mut checks) = (services.settings.pools.iter().cloned().collect(), WorkflowChecks::default());
+        if let Some(swept) = stop.run_until_cancelled(Box::pin(jobs.sweep(pools, |_| None, &mut checks))).await {
+            report(swept);
         }
     }
 }
