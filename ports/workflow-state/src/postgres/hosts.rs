@@ -29,7 +29,7 @@ pub(super) struct Primary {
     pub host: usize,
     /// Shared by a server and its standbys.
     system: i64,
-    /// Eight hexadecimal digits.
+    /// Eight hexadecimal digits; empty if the server doesn't tell.
     timeline: String,
 }
 
@@ -96,13 +96,25 @@ impl Hosts {
     async fn probe(&self, host: usize) -> (usize, sqlx::Result<Option<(Primary, PgConnection)>>) {
         const SQL: &str = "SELECT system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8)
             FROM pg_control_system() WHERE current_setting('transaction_read_only') = 'off'";
+        const WITHOUT_TIMELINE: &str =
+            "SELECT 0::bigint, ''::text WHERE current_setting('transaction_read_only') = 'off'";
         let ask = async {
             let mut connection = self.all[host].connect().await?;
-            let Some(row) = sqlx::raw_sql(SQL).fetch_all(&mut connection).await?.pop() else {
+            let mut rows = sqlx::raw_sql(SQL).fetch_all(&mut connection).await;
+            if rows.as_ref().is_err_and(is_function_withheld) {
+                rows = sqlx::raw_sql(WITHOUT_TIMELINE).fetch_all(&mut connection).await;
+            }
+            let Some(row) = rows?.pop() else {
                 return connection.close().await.map(|()| None);
             };
             Ok(Some((Primary { host, system: row.try_get(0)?, timeline: row.try_get(1)? }, connection)))
         };
         (host, ask.await)
     }
+}
+
+/// Returns `true` if a function is unsupported, forbidden, missing or turned off, as on some managed services.
+pub(super) fn is_function_withheld(error: &sqlx::Error) -> bool {
+    let code = error.as_database_error().and_then(|error| error.code());
+    matches!(code.as_deref(), Some("0A000" | "42501" | "42883" | "55000"))
 }

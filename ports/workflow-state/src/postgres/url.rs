@@ -12,7 +12,7 @@ pub(super) fn split(url: &str) -> Result<Vec<String>, OpenError> {
     let (login, hosts) = authority.split_at(authority.rfind('@').map_or(0, |at| at + 1));
 
     // Each part has one value for all hosts, or one for each.
-    let mut parts = vec![Vec::from_iter(hosts.split(',').map(|host| format!("{scheme}://{login}{host}{path}?")))];
+    let mut parts = vec![Vec::from_iter(hosts.split(',').map(|host| base_url(scheme, login, host, path)))];
     let mut count = hosts.split(',').count();
     if count > 1 && hosts.split(',').any(str::is_empty) {
         return Err(invalid("has an empty host in its list"));
@@ -22,6 +22,8 @@ pub(super) fn split(url: &str) -> Result<Vec<String>, OpenError> {
             Some(("target_session_attrs", "any" | "read-write" | "primary")) => {}
             Some(("target_session_attrs", _)) => return Err(invalid("target_session_attrs must allow the primary")),
             Some((key @ ("host" | "hostaddr" | "port"), values)) => {
+                // libpq decodes a value before it splits it.
+                let values = values.replace("%2C", ",").replace("%2c", ",");
                 if key != "port" {
                     count = values.split(',').count();
                 }
@@ -34,4 +36,29 @@ pub(super) fn split(url: &str) -> Result<Vec<String>, OpenError> {
         return Err(invalid("has lists of hosts and ports that differ in length"));
     }
     Ok((0..count).map(|host| parts.iter().map(|values| values[host % values.len()].as_str()).collect()).collect())
+}
+
+/// Returns the URL of one host, ready for parameters. `login` ends with `@`, and `host` may have a port.
+fn base_url(scheme: &str, login: &str, host: &str, path: &str) -> String {
+    if !host.is_empty() && !host.starts_with(':') {
+        return format!("{scheme}://{login}{host}{path}?");
+    }
+    // Without a host, the driver accepts a login and a port only as parameters.
+    let login = login.strip_suffix('@').unwrap_or(login).replace('&', "%26").replace('+', "%2B");
+    let (user, password) = login.split_once(':').unwrap_or((&login, ""));
+    let given = [("user", user), ("password", password), ("port", host.trim_start_matches(':'))];
+    let given = given.into_iter().filter(|(_, value)| !value.is_empty());
+    given.fold(format!("{scheme}://{path}?"), |url, (key, value)| format!("{url}{key}={value}&"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn login_without_a_host_becomes_parameters() {
+        let expected =
+            ["a", "b"].map(|host| format!("postgres:///db?user=me&password=p%2B%26:%40&port=7&host={host}&"));
+        assert_eq!(split("postgres://me:p+&:%40@:7/db?host=a%2Cb").unwrap(), expected);
+    }
 }
