@@ -11,7 +11,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::routing::any;
 use http::header::{ACCEPT, CACHE_CONTROL, HeaderMap, RETRY_AFTER};
-use http::{HeaderValue, StatusCode};
+use http::{HeaderValue, StatusCode, Uri};
 
 use crate::http::error::RETRY_AFTER_SECONDS;
 use crate::http::{ApiError, Reply, Response, Result};
@@ -44,10 +44,14 @@ pub async fn serving(State(readiness): State<Arc<dyn Readiness>>) -> Result<Repl
     }
 }
 
-/// `GET /healthz/ready`: one line per dependency, or JSON for clients that accept it; 503 if one isn't ready.
-async fn ready(State(readiness): State<Arc<dyn Readiness>>, headers: HeaderMap) -> Result<Reply> {
+/// `GET /healthz/ready`: one line per dependency, or JSON for clients that accept it; 503 if one isn't ready. Those in
+/// `?exclude=bus,workflow` don't affect the status.
+async fn ready(State(readiness): State<Arc<dyn Readiness>>, uri: Uri, headers: HeaderMap) -> Result<Reply> {
     let dependencies = readiness.check().await;
-    let all = dependencies.iter().all(|dependency| dependency.ready);
+    let query = url::form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
+    let lists: Vec<_> = query.filter(|(key, _)| key == "exclude").map(|(_, names)| names).collect();
+    let is_excluded = |name: &str| lists.iter().flat_map(|names| names.split(',')).any(|other| other == name);
+    let all = dependencies.iter().all(|dependency| dependency.ready || is_excluded(&dependency.name));
     let wants_json = headers.get(ACCEPT).and_then(|v| v.to_str().ok()).is_some_and(|v| v.contains("json"));
     let mut reply = if wants_json {
         Response::json(&NodeReadiness { ready: all, dependencies })?.into()

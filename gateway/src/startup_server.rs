@@ -1,5 +1,5 @@
-//! Server on a node's ports until the gateway can start: answers health checks, serves the web UI, whose pages wait for
-//! the node, and answers 503 to everything else.
+//! Server on a node's ports until the gateway can start: answers health checks and scrapes, serves the web UI, whose
+//! pages wait for the node, and answers 503 to everything else.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,6 +15,7 @@ use tower::ServiceExt;
 use crate::connections::ConnectionLimits;
 use crate::http::cors::Cors;
 use crate::http::{ApiError, Reply, browser_headers};
+use crate::metrics::Metrics;
 use crate::options::Readiness;
 use crate::router::{self, Mount};
 use crate::server::{Server, Socket};
@@ -30,10 +31,17 @@ pub struct StartupServer {
 }
 
 impl StartupServer {
-    /// Creates the server, with `allow_origin` and `web_ui` as in [`crate::GatewayOptions`].
-    pub fn new(readiness: Arc<dyn Readiness>, tls: Option<Arc<Tls>>, allow_origin: &[String], web_ui: bool) -> Self {
+    /// Creates the server, with `metrics`, `allow_origin` and `web_ui` as in [`crate::GatewayOptions`].
+    pub fn new(
+        readiness: Arc<dyn Readiness>,
+        metrics: Option<Arc<dyn Metrics>>,
+        tls: Option<Arc<Tls>>,
+        allow_origin: &[String],
+        web_ui: bool,
+    ) -> Self {
         let others = move |request: Request<Body>| async move { page(web_ui, &request).ok_or_else(starting) };
-        let router = any(|| async { starting() }).get_service(health::router(readiness).fallback(others));
+        let pages = health::router(readiness).merge(metrics.map(crate::metrics::router).unwrap_or_default());
+        let router = any(|| async { starting() }).get_service(pages.fallback(others));
         Self { router, tls, cors: Cors::new(allow_origin) }
     }
 
@@ -128,7 +136,7 @@ mod tests {
         let address = listener.local_addr().unwrap();
         let cancel = CancellationToken::new();
         let serving = tokio::spawn(
-            StartupServer::new(Arc::new(Waits), None, &["http://ui".to_owned()], true)
+            StartupServer::new(Arc::new(Waits), None, None, &["http://ui".to_owned()], true)
                 .serve(vec![(Socket::Tcp(listener), Mount::Combined)], cancel.clone()),
         );
         assert!(get(address, "/healthz/live").await.starts_with("http/1.1 200"));

@@ -36,7 +36,7 @@ use crate::secrets::{self, Secrets};
 use crate::servers::{self, Opened};
 use crate::services::{NodeServices, OpenPorts};
 use crate::startup::{StartupStatus, retry_until_ready};
-use crate::telemetry::Telemetry;
+use crate::telemetry::{Telemetry, startup_metrics};
 use crate::web_url::web_url;
 use crate::{console, signals, start_guards, system_packs};
 
@@ -61,9 +61,10 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
     let Ports { listeners, mut addresses } = listen::bind(&config).await?;
     let web_url = web_url(config.api.web_url.as_deref(), &addresses, &hostname());
     let board = StartupStatus::new(&["store", "bus", "workflow", "coordinator", "raft"]);
-    // Until the node has started, its ports answer health checks with the board, and reject other requests.
+    // Until the node has started, its ports answer health checks and scrapes with the board, and reject other requests.
     let origins = PublicNames::new(&config).origins;
-    let startup = StartupServer::new(board.clone(), listen::tls(&config)?, &origins, config.api.web_ui);
+    let metrics = startup_metrics(&config.telemetry, board.clone());
+    let startup = StartupServer::new(board.clone(), metrics, listen::tls(&config)?, &origins, config.api.web_ui);
     let started = CancellationToken::new();
     let startup = tokio::spawn(startup.serve(listeners, started.clone()));
     let prepared = tokio::select! {
@@ -94,6 +95,7 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
     let name = config.node_name();
     let telemetry = Telemetry::start(&config.telemetry, &services, membership.group.clone(), readiness.clone());
     started.cancel();
+    board.stop_following();
     let listeners = startup.await.context("the startup server failed")?;
     let (socket, local) = listen::local(&config, &data.root, users.python_user.as_ref().map(|user| user.uid))?.unzip();
     addresses.socket = socket;
@@ -251,11 +253,16 @@ async fn prepare(
             }
         };
         board.set("raft", Ok(()));
-        let coordinator = servers::coordinator(config, &membership.group, board).await?;
+        Ok::<_, anyhow::Error>((membership, secrets))
+    };
+    let coordinated = async {
+        let ((membership, secrets), external) = tokio::try_join!(joined, servers::external_coordinator(config, board))?;
+        let coordinator = external.unwrap_or_else(|| servers::embedded_coordinator(config, &membership.group, board));
         Ok::<_, anyhow::Error>((membership, secrets, coordinator))
     };
+    let workflow = Box::pin(servers::workflow_for_node(config, &data, board));
     let (store, bus, workflow, (membership, secrets, coordinator)) =
-        tokio::try_join!(store, servers::bus(config, &name, board), servers::workflow(config, &data, board), joined)?;
+        tokio::try_join!(store, servers::bus(config, &name, board), workflow, Box::pin(coordinated))?;
     let (system_packs, sdk) = unpacked.await??;
 
     let settings = Settings { webui_base_url: web_url, ..settings(config, &data, &system_packs) };

@@ -8,43 +8,82 @@ use async_trait::async_trait;
 use gateway::{Dependency, Readiness};
 use model::Backoff;
 use parking_lot::Mutex;
+use tokio::task::JoinSet;
 
 const INITIAL_BACKOFF: Duration = Duration::from_millis(200);
 const MAX_BACKOFF: Duration = Duration::from_secs(5);
 /// While a server is unavailable, one in this many attempts is logged.
 const ATTEMPTS_PER_LOG_LINE: u32 = 12;
+const HEALTH_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Readiness report of a starting node: the answer of `/healthz/ready` until everything is connected.
+/// Readiness report of a starting node: the answer of `/healthz/ready` until it has its store and its group.
 #[derive(Debug, Default)]
-pub struct StartupStatus(Mutex<Vec<Dependency>>);
+pub struct StartupStatus {
+    lines: Arc<Mutex<Vec<Dependency>>>,
+    /// Health checks of the servers that the node doesn't wait for. They end with this value.
+    checks: Mutex<JoinSet<()>>,
+}
 
 impl StartupStatus {
     /// Creates a report with these lines, all not ready, in this order.
     pub fn new(names: &[&str]) -> Arc<Self> {
         let waiting =
             |name: &&str| Dependency { name: (*name).to_owned(), ready: false, detail: "connecting".to_owned() };
-        Arc::new(Self(Mutex::new(names.iter().map(waiting).collect())))
+        Arc::new(Self { lines: Arc::new(Mutex::new(names.iter().map(waiting).collect())), checks: Mutex::default() })
+    }
+
+    /// Keeps the line of a server up to date while the node waits for others.
+    pub fn follow<Port, E, F>(
+        &self,
+        name: &'static str,
+        port: Arc<Port>,
+        check: impl Fn(Arc<Port>) -> F + Send + 'static,
+    ) where
+        Port: ?Sized + Send + Sync + 'static,
+        E: Display,
+        F: Future<Output = Result<(), E>> + Send,
+    {
+        let lines = self.lines.clone();
+        self.checks.lock().spawn(async move {
+            loop {
+                let checking = check(port.clone());
+                let state = checking.await.map_err(|error| error.to_string());
+                set_line(&mut lines.lock(), name, state);
+                tokio::time::sleep(HEALTH_CHECK_INTERVAL).await;
+            }
+        });
+    }
+
+    pub fn stop_following(&self) {
+        self.checks.lock().abort_all();
+    }
+
+    pub fn dependencies(&self) -> Vec<Dependency> {
+        self.lines.lock().clone()
     }
 
     /// Returns the first line that isn't ready, as `name: detail`.
     pub fn first_problem(&self) -> String {
-        let lines = self.0.lock();
+        let lines = self.lines.lock();
         lines.iter().find(|line| !line.ready).map(|line| format!("{}: {}", line.name, line.detail)).unwrap_or_default()
     }
 
     pub fn set(&self, name: &str, state: Result<(), String>) {
-        let mut lines = self.0.lock();
-        if let Some(line) = lines.iter_mut().find(|line| line.name == name) {
-            line.ready = state.is_ok();
-            line.detail = state.err().unwrap_or_else(|| "ok".to_owned());
-        }
+        set_line(&mut self.lines.lock(), name, state);
+    }
+}
+
+fn set_line(lines: &mut [Dependency], name: &str, state: Result<(), String>) {
+    if let Some(line) = lines.iter_mut().find(|line| line.name == name) {
+        line.ready = state.is_ok();
+        line.detail = state.err().unwrap_or_else(|| "ok".to_owned());
     }
 }
 
 #[async_trait]
 impl Readiness for StartupStatus {
     async fn check(&self) -> Vec<Dependency> {
-        let mut lines = self.0.lock().clone();
+        let mut lines = self.dependencies();
         lines.push(Dependency { name: "node".to_owned(), ready: false, detail: "starting".to_owned() });
         lines
     }
@@ -96,7 +135,7 @@ mod tests {
         let is_transient = |error: &&str| *error == "refused";
         let opened = retry_until_ready(&board, "store", is_transient, || {
             attempts += 1;
-            let shown = board.0.lock().first().map(|line| line.detail.clone());
+            let shown = board.dependencies().first().map(|line| line.detail.clone());
             assert_eq!(shown.as_deref(), Some(if attempts == 1 { "connecting" } else { "refused" }));
             let done = if attempts < 3 { Err("refused") } else { Ok(attempts) };
             async move { done }

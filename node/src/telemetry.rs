@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use domain::Services;
-use gateway::{Load, Metrics, Readiness};
+use gateway::{Dependency, Load, Metrics, Readiness};
 use raft::RaftGroup;
 use telemetry::{Exporter, Registry, TelemetryObserver};
 use tokio::sync::Mutex;
@@ -14,6 +14,7 @@ use tokio::time::{Instant, timeout};
 use crate::cluster::gauges;
 use crate::config::{self, ConfigError};
 use crate::health::{NODE_LINE, NodeReadiness};
+use crate::startup::StartupStatus;
 
 /// Time that a scrape waits for the store. After that, its gauges keep their values.
 const STORE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -54,7 +55,7 @@ impl Telemetry {
         readiness: Arc<NodeReadiness>,
     ) -> Self {
         let registry = Registry::install();
-        metrics::gauge!("squall_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
+        record_version();
         let token = config.metrics_token.as_ref().map(|token| token.reveal().to_owned());
         let (services, store_sampled_at) = (services.clone(), Mutex::default());
         Self { registry, token, readiness, services, group, store_sampled_at, schedules: Mutex::default() }
@@ -89,8 +90,7 @@ impl Metrics for Telemetry {
             if dependency.name == NODE_LINE && !self.readiness.is_stopping() {
                 continue;
             }
-            let up = if dependency.ready { 1.0 } else { 0.0 };
-            metrics::gauge!("squall_dependency_up", "dependency" => dependency.name).set(up);
+            record_dependency(dependency);
         }
         let Load { running, slots, cordoned_at } = self.readiness.load();
         let free = if cordoned_at.is_some() { 0 } else { slots.saturating_sub(running) };
@@ -106,4 +106,40 @@ impl Metrics for Telemetry {
     fn token(&self) -> Option<&str> {
         self.token.as_deref()
     }
+}
+
+/// The metrics of a node that is still starting. The others are absent, because alerts would take a 0 for a measurement.
+#[derive(Debug)]
+struct StartupMetrics {
+    board: Arc<StartupStatus>,
+    token: Option<String>,
+}
+
+/// Returns the metrics to serve until the node has started; `None` if metrics are turned off.
+pub fn startup_metrics(config: &config::Telemetry, board: Arc<StartupStatus>) -> Option<Arc<dyn Metrics>> {
+    let token = config.metrics_token.as_ref().map(|token| token.reveal().to_owned());
+    let metrics: Arc<dyn Metrics> = Arc::new(StartupMetrics { board, token });
+    config.metrics.then_some(metrics)
+}
+
+#[async_trait]
+impl Metrics for StartupMetrics {
+    async fn render(&self) -> String {
+        telemetry::render_separately(|| {
+            record_version();
+            self.board.dependencies().into_iter().for_each(record_dependency);
+        })
+    }
+
+    fn token(&self) -> Option<&str> {
+        self.token.as_deref()
+    }
+}
+
+fn record_version() {
+    metrics::gauge!("squall_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
+}
+
+fn record_dependency(Dependency { name, ready, .. }: Dependency) {
+    metrics::gauge!("squall_dependency_up", "dependency" => name).set(u8::from(ready));
 }

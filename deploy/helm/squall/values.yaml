@@ -155,7 +155,9 @@ antiAffinityTopologyKey: kubernetes.io/hostname
 podDisruptionBudget: {enabled: true, maxUnavailable: 1}
 # Time that running actions get when their pod stops, also when a pool scales in. Python actions may take 600 by default.
 drainSeconds: 300
-# A starting node waits for its servers, which a restart doesn't speed up.
+# Servers without which a pod counts as started, so that it gets requests and a rollout continues: bus, workflow, coordinator.
+startWithout: [bus]
+# A starting node waits for its other servers, which a restart doesn't speed up.
 startupProbe: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900}
 readinessProbe: {periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 2}
 livenessProbe: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}

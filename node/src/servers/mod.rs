@@ -1,4 +1,5 @@
-//! Opens the configured adapters: embedded ones, or clients of servers that may be unavailable for a while.
+//! Opens the configured adapters: embedded ones, or clients of servers that may be unavailable for a while. Of the
+//! servers, a node waits only for the store: it starts without the others, as it keeps running without them.
 //!
 //! The cargo features `mongodb`, `rabbitmq`, `redis` and `zookeeper` include the adapters of those names.
 
@@ -61,29 +62,48 @@ pub async fn bus(config: &Config, name: &str, board: &StartupStatus) -> Result<O
     Ok(Opened { port, close: Box::pin(async move { bus.close() }) })
 }
 
-pub async fn coordinator(config: &Config, group: &RaftGroup, board: &StartupStatus) -> Result<Arc<dyn Coordinator>> {
-    let coordinator: Arc<dyn Coordinator> = match config.coordinator.backend {
-        CoordinatorBackend::Raft if config.cluster.is_on() => Arc::new(group.clone()),
-        // On a single node no other one needs to know the permits, and the store has them, too.
-        CoordinatorBackend::Raft => Arc::new(LocalCoordinator::new()),
+/// Returns the coordinator that needs no server.
+pub fn embedded_coordinator(config: &Config, group: &RaftGroup, board: &StartupStatus) -> Arc<dyn Coordinator> {
+    board.set("coordinator", Ok(()));
+    // On a single node no other one needs to know the permits, and the store has them, too.
+    if config.cluster.is_on() { Arc::new(group.clone()) } else { Arc::new(LocalCoordinator::new()) }
+}
+
+/// Opens the coordinator in Redis or ZooKeeper, if one is configured.
+pub async fn external_coordinator(config: &Config, board: &StartupStatus) -> Result<Option<Arc<dyn Coordinator>>> {
+    let coordinator: Option<Arc<dyn Coordinator>> = match config.coordinator.backend {
+        CoordinatorBackend::Raft => None,
         #[cfg(feature = "redis")]
-        CoordinatorBackend::Redis => redis::open(config).await?,
+        CoordinatorBackend::Redis => Some(redis::open(config).await?),
         #[cfg(not(feature = "redis"))]
         CoordinatorBackend::Redis => return Err(left_out("coordinator", "redis")),
         #[cfg(feature = "zookeeper")]
-        CoordinatorBackend::ZooKeeper => zookeeper::open(config).await?,
+        CoordinatorBackend::ZooKeeper => Some(zookeeper::open(config).await?),
         #[cfg(not(feature = "zookeeper"))]
         CoordinatorBackend::ZooKeeper => return Err(left_out("coordinator", "zookeeper")),
     };
-    if config.coordinator.backend == CoordinatorBackend::Raft {
-        board.set("coordinator", Ok(()));
-    } else {
-        retry_until_ready(board, "coordinator", |_| true, || coordinator.health_check()).await?;
+    if let Some(coordinator) = coordinator.clone() {
+        board.follow("coordinator", coordinator, |coordinator| async move { coordinator.health_check().await });
     }
     Ok(coordinator)
 }
 
-/// Opens the store of workflow state: a PostgreSQL server, or a file in the data directory.
+/// Like [`workflow`], but doesn't wait for a server that is unavailable.
+pub async fn workflow_for_node(
+    config: &Config,
+    data: &DataDir,
+    board: &StartupStatus,
+) -> Result<Arc<dyn WorkflowState>> {
+    if config.workflow.is_embedded() {
+        return workflow(config, data, board).await;
+    }
+    let opened = PostgresState::open_or_defer(postgres_options(config)?).await;
+    let state = Arc::new(opened.with_context(|| config.section("workflow"))?);
+    board.follow("workflow", state.clone(), |state| async move { state.health_check().await });
+    Ok(state)
+}
+
+/// Opens the store of workflow state: a PostgreSQL server, for which it waits, or a file in the data directory.
 pub async fn workflow(config: &Config, data: &DataDir, board: &StartupStatus) -> Result<Arc<dyn WorkflowState>> {
     if config.workflow.is_embedded() {
         let state =

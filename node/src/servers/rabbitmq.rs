@@ -9,15 +9,18 @@ use bus_rabbitmq::{RabbitBus, RabbitOptions, TlsOptions};
 
 use super::Opened;
 use crate::config::{Config, credentials, read_secret};
-use crate::startup::{StartupStatus, retry_until_ready};
+use crate::startup::StartupStatus;
 
-/// Time that one attempt waits for the server during the start.
-const CONNECT_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
+/// Time that a starting node waits for a broker, so that a normal start doesn't begin as an outage.
+const FIRST_CONNECTION_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Opens the bus, which reconnects by itself; the start only waits for the first connection.
+/// Opens the bus, which connects and reconnects by itself.
 pub async fn open(config: &Config, name: &str, board: &StartupStatus) -> Result<Opened<dyn Bus>> {
     let bus = Arc::new(RabbitBus::open(options(config, name)?).with_context(|| config.section("bus"))?);
-    retry_until_ready(board, "bus", |_| true, || bus.ready(CONNECT_ATTEMPT_TIMEOUT)).await?;
+    board.follow("bus", bus.clone(), |bus| async move { bus.health_check().await });
+    if let Err(error) = bus.ready(FIRST_CONNECTION_TIMEOUT).await {
+        tracing::warn!(%error, "starting without the message broker");
+    }
     let port: Arc<dyn Bus> = bus.clone();
     Ok(Opened { port, close: Box::pin(async move { bus.close().await }) })
 }

@@ -29,6 +29,6 @@ pub use observer::TelemetryObserver;
 pub use opentelemetry_proto::tonic as otlp;
 pub use outbox::sample as sample_outbox;
 pub use process::sample as sample_process;
-pub use registry::Registry;
+pub use registry::{Registry, render_separately};
 pub use schedules::render as render_schedules;
 pub use waiting::sample as sample_waiting;

@@ -97,7 +97,15 @@ impl BoundedRecorder {
     }
 }
 
-pub(crate) fn describe_all(recorder: &PrometheusRecorder) {
+/// Renders only the metrics that `record` sets. They don't enter the registry of the process.
+pub fn render_separately(record: impl FnOnce()) -> String {
+    let recorder = PrometheusBuilder::new().build_recorder();
+    describe_all(&recorder);
+    metrics::with_local_recorder(&recorder, record);
+    recorder.handle().render()
+}
+
+fn describe_all(recorder: &PrometheusRecorder) {
     for metric in names::all() {
         let (name, help) = (KeyName::from(metric.name), SharedString::from(metric.help));
         match metric.kind {

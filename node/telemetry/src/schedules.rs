@@ -4,18 +4,15 @@ use std::time::Duration;
 
 use domain::Services;
 use domain::rules::jobs;
-use metrics_exporter_prometheus::PrometheusBuilder;
 use model::Timestamp;
 use store::Condition;
 
-use crate::registry::describe_all;
+use crate::registry::render_separately;
 
 /// Renders the gauges of the enabled jobs in Prometheus's text format.
 pub async fn render(services: &Services) -> domain::Result<String> {
     let found = jobs::find(services, &[Condition::Eq("enabled", true.into())]).await?;
-    let recorder = PrometheusBuilder::new().build_recorder();
-    describe_all(&recorder);
-    metrics::with_local_recorder(&recorder, || {
+    Ok(render_separately(|| {
         for job in found {
             let health = job.record.as_ref().map(jobs::health_of).unwrap_or_default();
             let labels = [("rule", job.rule.reference), ("action", job.rule.action.reference)];
@@ -25,6 +22,5 @@ pub async fn render(services: &Services) -> domain::Result<String> {
                 metrics::gauge!("squall_schedule_last_duration_seconds", &labels).set(duration.as_secs_f64());
             }
         }
-    });
-    Ok(recorder.handle().render())
+    }))
 }

@@ -48,6 +48,8 @@ async fn urls_name_hosts_as_in_libpq() {
         ("me:ge,heim@127.0.0.1:1,127.0.0.1:2/db?target_session_attrs=read-write", "; 127.0.0.1:2: "),
         ("/db?host=127.0.0.1,127.0.0.2&port=1,2", "; 127.0.0.2:2: "),
         ("/db?host=127.0.0.1,127.0.0.2&port=1", "; 127.0.0.2:1: "),
+        ("me:geheim@/db?host=127.0.0.1,127.0.0.2&port=1", "; 127.0.0.2:1: "),
+        ("/db?host=127.0.0.1%2C127.0.0.2&port=1%2c2", "; 127.0.0.2:2: "),
         ("/db?host=127.0.0.1&port=1,2", "differ in length"),
         ("127.0.0.1:1,/db", "empty host"),
         ("me:geheim@127.0.0.1:1,127.0.0.1:x/db", "not of the form"),
@@ -160,4 +162,35 @@ async fn running_nodes_create_the_tables_in_an_empty_database() {
     begin(&*here, id(2)).await;
     assert_eq!(there.deliver(id(2), &message(1)).await, Ok(true));
     schema.clean().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn primary_is_found_although_it_withholds_its_timeline() {
+    let Some((primary, standby)) = pair() else { return };
+    let restrict = "CREATE ROLE tenant LOGIN; GRANT CREATE ON DATABASE squall TO tenant;
+        REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn() FROM PUBLIC";
+    primary.execute(restrict).unwrap();
+    standby.wait_until("EXISTS (SELECT FROM pg_roles WHERE rolname = 'tenant')").unwrap();
+    let url = format!("postgres://tenant@/squall?host=127.0.0.1,127.0.0.1&port={},{}", standby.port, primary.port);
+    begin(&*open(&Schema::on(&url), HOLD).await, id(1)).await;
+    primary.wait_until("EXISTS (SELECT FROM pg_tables WHERE tableowner = 'tenant')").unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn server_that_comes_late_is_used_only_after_its_checks() {
+    let Some(mut server) = private() else { return };
+    let schema = Schema::on(&server.url());
+    schema.open(0).await.close().await;
+    let change_format = |by: i32| format!("UPDATE {}.workflow_format SET format = format + {by}", schema.name);
+    server.execute(&change_format(1)).unwrap();
+    server.stop_fast().unwrap();
+
+    let state = PostgresState::open_or_defer(schema.options()).await.unwrap();
+    assert!(state.health_check().await.unwrap_err().is_retryable());
+    server.start().unwrap();
+    let is_rejected = async || state.health_check().await.unwrap_err().to_string().contains("use a newer one");
+    until("the newer format is named", TEST_TIMEOUT, is_rejected).await;
+    server.execute(&change_format(-1)).unwrap();
+    until("the server is used", TEST_TIMEOUT, async || state.health_check().await.is_ok()).await;
+    begin(&state, id(1)).await;
 }

@@ -34,11 +34,12 @@ spec:
         - {name: tcp-cluster, containerPort: 7300}
         {{- end }}
       {{- /* A rollout waits until the node is back in its group. Later, it gets requests as long as it can serve them. */}}
-      {{- $paths := dict "startupProbe" "ready" "readinessProbe" (empty $node.pool | ternary "serving" "ready") "livenessProbe" "live" }}
+      {{- $started := print "ready?exclude=" (join "," $root.Values.startWithout) }}
+      {{- $paths := dict "startupProbe" $started "readinessProbe" (empty $node.pool | ternary "serving" "ready") "livenessProbe" "live" }}
       {{- range $probe, $path := $paths }}
       {{- with get $node $probe }}
       {{ $probe }}:
-        httpGet: {path: /healthz/{{ $path }}, port: http}
+        httpGet: {path: "/healthz/{{ $path }}", port: http}
         {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- end }}

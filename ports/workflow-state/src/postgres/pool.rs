@@ -10,7 +10,7 @@ use std::time::Duration;
 use model::Backoff;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::hosts::Hosts;
 use super::session::PostgresSession;
@@ -20,6 +20,7 @@ use crate::{OpenError, Result, StateError, Stats};
 
 const INITIAL_BACKOFF: Duration = Duration::from_millis(5);
 const MAX_BACKOFF: Duration = Duration::from_millis(500);
+const MAX_PREPARATION_BACKOFF: Duration = Duration::from_secs(2);
 /// Connections that were idle for this long are closed.
 const MAX_IDLE_TIME: Duration = Duration::from_secs(300);
 
@@ -33,6 +34,8 @@ pub(super) struct Pool {
     size: u32,
     free: Arc<Semaphore>,
     idle: Mutex<Vec<(PostgresSession, Instant)>>,
+    /// Reason why the server and its tables aren't [prepared](Self::prepare) yet. No call may use them until then.
+    unprepared: Mutex<Option<StateError>>,
     pub counters: Arc<Mutex<Stats>>,
 }
 
@@ -47,8 +50,38 @@ impl Pool {
             size: options.max_connections,
             free: Arc::new(Semaphore::new(options.max_connections as usize)),
             idle: Mutex::default(),
+            unprepared: Mutex::default(),
             counters: Arc::default(),
         }))
+    }
+
+    /// Checks the server, and creates or migrates the tables. After a failure, all calls fail with its reason.
+    pub async fn prepare(&self, within: Duration) -> Result<(), OpenError> {
+        let preparing = Box::pin(async {
+            startup::check_server(&self.hosts).await?;
+            startup::migrate(&mut self.open_session().await?, &self.schema).await
+        });
+        let late = |_| Err(StateError::Unavailable(format!("PostgreSQL: no answer within {within:?}")).into());
+        let outcome = timeout(within, preparing).await.unwrap_or_else(late);
+        *self.unprepared.lock() = outcome.as_ref().err().map(|error| match error {
+            OpenError::State(error) if error.is_retryable() => error.clone(),
+            // An operator can replace the server, or grant what is missing.
+            other => StateError::Unavailable(other.to_string()),
+        });
+        outcome
+    }
+
+    /// Repeats [`Self::prepare`] until it succeeds.
+    pub async fn keep_preparing(self: Arc<Self>) {
+        let (mut backoff, mut logged) = (Backoff::new(MAX_BACKOFF, MAX_PREPARATION_BACKOFF), String::new());
+        while let Err(error) = self.prepare(self.timeout).await.map_err(|error| error.to_string()) {
+            if error != logged {
+                tracing::warn!(error, "workflows wait for PostgreSQL");
+                logged = error;
+            }
+            tokio::time::sleep(backoff.next_delay()).await;
+        }
+        tracing::info!("PostgreSQL is available");
     }
 
     pub fn deadline(&self) -> Instant {
@@ -73,13 +106,17 @@ impl Pool {
 
     /// Opens a connection outside of the pool. Creates the tables if the server was replaced by an empty one.
     pub async fn connect(&self) -> Result<PostgresSession, SqlError> {
+        let unprepared = self.unprepared.lock().clone();
+        if let Some(error) = unprepared {
+            return Err(SqlError { error, cause: Cause::ConnectionLost });
+        }
         let mut session = self.open_session().await?;
         Box::pin(startup::create_if_missing(&mut session, &self.schema)).await?;
         Ok(session)
     }
 
     /// Opens a connection to the primary, which may lack the tables.
-    pub async fn open_session(&self) -> Result<PostgresSession, SqlError> {
+    async fn open_session(&self) -> Result<PostgresSession, SqlError> {
         let (host, connection) = Box::pin(self.hosts.connect()).await?;
         let mut session = PostgresSession { host, connection, counters: Arc::clone(&self.counters) };
         session.run(&self.setup).await?;

@@ -15,7 +15,6 @@ use super::commit;
 use super::export::PostgresExport;
 use super::options::PostgresOptions;
 use super::pool::Pool;
-use super::startup::{check_server, migrate};
 use super::transaction::{OpenTransaction, PostgresTransaction, search};
 use crate::sql::{self, Fetch, Select, Session as _, SqlError, Statement, reader, transfer};
 use crate::{
@@ -24,6 +23,8 @@ use crate::{
 };
 
 const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_millis(900);
+/// Time that [`PostgresState::open_or_defer`] waits for the server.
+const FIRST_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The [`WorkflowState`] on PostgreSQL. Stop it with [`WorkflowState::close`].
 #[derive(Debug)]
@@ -42,13 +43,27 @@ impl PostgresState {
     /// Connects, creates or migrates the tables, and starts to listen for other nodes on the current runtime.
     pub async fn open(options: PostgresOptions) -> Result<Self, OpenError> {
         let pool = Pool::new(&options)?;
-        let prepare = async {
-            Box::pin(check_server(&pool.hosts)).await?;
-            migrate(&mut pool.open_session().await?, &options.schema).await
-        };
         // The migration may have to wait for that of another node.
-        let migrated = timeout(options.timeout * 3, prepare).await;
-        migrated.map_err(|_| OpenError::State(pool.time_out()))??;
+        pool.prepare(options.timeout * 3).await?;
+        Ok(Self::start(pool, &options))
+    }
+
+    /// Like [`Self::open`], but also succeeds if the server is unavailable. Calls then fail as in any other outage, until
+    /// the server has passed the same checks.
+    pub async fn open_or_defer(options: PostgresOptions) -> Result<Self, OpenError> {
+        let pool = Pool::new(&options)?;
+        match pool.prepare(FIRST_ATTEMPT_TIMEOUT).await {
+            Ok(()) => Ok(Self::start(pool, &options)),
+            Err(OpenError::State(_)) => {
+                let state = Self::start(Arc::clone(&pool), &options);
+                state.tasks.lock().spawn(abort_on_panic("the preparation of PostgreSQL", pool.keep_preparing()));
+                Ok(state)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    fn start(pool: Arc<Pool>, options: &PostgresOptions) -> Self {
         let max_transactions = options.max_connections as usize - 2;
         let (abandoned, dropped) = mpsc::channel(max_transactions);
         let waker = Arc::new(ClusterWaker::default());
@@ -61,7 +76,7 @@ impl PostgresState {
         tasks.spawn(abort_on_panic("notifications through PostgreSQL", listen));
         tasks.spawn(abort_on_panic("the rollback of abandoned transactions", roll_back));
         let transactions = Arc::new(Semaphore::new(max_transactions));
-        Ok(Self { pool, transactions, waker, abandoned, cursor: Mutex::default(), tasks: Mutex::new(tasks) })
+        Self { pool, transactions, waker, abandoned, cursor: Mutex::default(), tasks: Mutex::new(tasks) }
     }
 }
 
