@@ -114,6 +114,10 @@ if [[ $what =~ ^(cluster|jepsen|kubernetes|test)$ ]]; then
     command -v nft >/dev/null || [ -x /usr/sbin/nft ] || packages+=(nftables)
     command -v ip >/dev/null || [ -x /usr/sbin/ip ] || packages+=(iproute2)
 fi
+# Nodes check the health of Patroni's etcd.
+if [ "$what" = test ]; then
+    command -v etcd >/dev/null || packages+=(etcd-server)
+fi
 # Programs with which the fault lab slows disks and networks down, and observes the nodes.
 if [[ $what =~ ^(jepsen|test)$ ]]; then
     command -v strace >/dev/null || packages+=(strace)

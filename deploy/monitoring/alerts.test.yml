@@ -60,6 +60,19 @@ tests:
             exp_annotations:
               summary: "MongoDB responds slowly to n1"
               runbook: docs/operations/alerts.md#squallstoreslow
+  # One burst of slow reads is over before anyone could look at it.
+  - interval: 1m
+    input_series:
+      - series: squall_store_read_seconds_count{instance="n1"}
+        values: 0+100x19
+      - series: squall_store_read_seconds_bucket{instance="n1",le="0.1"}
+        values: 0+100x9 950+100x9
+    alert_rule_test:
+      - {alertname: SquallStoreSlow, eval_time: 11m}
+      - {alertname: SquallStoreSlow, eval_time: 12m}
+      - {alertname: SquallStoreSlow, eval_time: 13m}
+      - {alertname: SquallStoreSlow, eval_time: 14m}
+      - {alertname: SquallStoreSlow, eval_time: 15m}
   # Two of three scrapes fail.
   - interval: 1m
     input_series:
@@ -88,7 +101,7 @@ tests:
     alert_rule_test:
       - {alertname: SquallStoreSlow, eval_time: 9m}
       - alertname: SquallStoreSlow
-        eval_time: 14m
+        eval_time: 16m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations:
@@ -109,6 +122,31 @@ tests:
             exp_annotations:
               summary: "The cluster has no majority"
               runbook: docs/operations/alerts.md#squallnoleader
+  - interval: 1m
+    input_series:
+      # Two nodes see a broker that keeps crashing.
+      - series: squall_redundancy{instance="n1",component="bus",state="lost"}
+        values: 0x9 1 1 1 0 1 1 1 0 1 1 1 0x9
+      - series: squall_redundancy{instance="n2",component="bus",state="lost"}
+        values: 0x9 1 1 1 0 1 1 1 0 1 1 1 0x9
+      # A reboot, a managed service and a single server raise no alert.
+      - series: squall_redundancy{instance="n1",component="raft",state="lost"}
+        values: 0x14 1x3 0x11
+      - series: squall_redundancy{instance="n1",component="workflow",state="unknown"}
+        values: 1x30
+      - series: squall_redundancy{instance="n1",component="store",state="none"}
+        values: 1x30
+    alert_rule_test:
+      - {alertname: SquallRedundancyLost, eval_time: 9m}
+      - {alertname: SquallRedundancyLost, eval_time: 14m}
+      - alertname: SquallRedundancyLost
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {severity: warning, component: bus}
+            exp_annotations:
+              summary: "The cluster can't lose another machine: bus has no spare member"
+              runbook: docs/operations/alerts.md#squallredundancylost
+      - {alertname: SquallRedundancyLost, eval_time: 23m}
   - interval: 1m
     input_series:
       - series: squall_raft_members_down{instance="n1"}

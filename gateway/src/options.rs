@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::cluster::ClusterStatus;
+use api::cluster::{ClusterStatus, Redundancy};
 use async_trait::async_trait;
 use domain::access::action_token::ActionTokens;
 use domain::{ChatReceiver, Services};
@@ -179,6 +179,9 @@ pub trait Readiness: Debug + Send + Sync {
 pub trait Cluster: Debug + Send + Sync {
     /// Returns leader, term, members, sessions, duties, partitions, lag and state hash.
     async fn status(&self) -> Result<ClusterStatus, ClusterError>;
+
+    /// Checks the members of the group and of each server.
+    async fn redundancy(&self) -> Redundancy;
 
     /// Removes a member by name; other nodes take over its duties and sensors.
     async fn remove(&self, member: &str) -> Result<(), ClusterError>;

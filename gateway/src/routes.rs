@@ -111,7 +111,7 @@ mod tests {
     ];
 
     /// Routes that need a login, but no permission, or only concern the caller's own data.
-    const LOGIN: [&str; 26] = [
+    const LOGIN: [&str; 27] = [
         "DELETE /tokens/{token}",
         "DELETE /users/{name}/tokens",
         "GET /users/{name}/sessions",
@@ -136,6 +136,7 @@ mod tests {
         "GET /rbac/role_assignments/{id}",
         "GET /cluster/status",
         "GET /cluster/nodes",
+        "GET /cluster/redundancy",
         "GET /teams",
         "GET /teams/{name}",
     ];

@@ -22,7 +22,8 @@ use runners::workflows::{WorkflowRunner, Workflows};
 use runners::{ApiAccess, LeaseOptions, PythonOptions, Registry, RunnerOptions, SessionSource, Worker};
 use scheduler::{
     RecoverySettings, RulesSettings, ScheduleSettings, TimerSettings, TimerStats, run_backup_scheduler,
-    run_dead_letter_handler, run_garbage_collector, run_notifier, run_rules_engine, run_scheduler, run_timers,
+    run_dead_letter_handler, run_garbage_collector, run_notifier, run_pool_sweeper, run_rules_engine, run_scheduler,
+    run_timers,
 };
 use sensors::{SensorContainer, SensorOptions, restrict_to_pools, restrict_to_python_nodes, watch_enabled_sensors};
 use telemetry::Exporter;
@@ -32,6 +33,8 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::action_users::ActionUsers;
+use crate::cluster::port::ClusterApi;
+use crate::cluster::redundancy::RedundancyMonitor;
 use crate::cluster::store_owner::Ownership;
 use crate::cluster::{cordon, former_nodes, revocations};
 use crate::command::ExitError;
@@ -221,6 +224,10 @@ impl Roles {
             }
             let cancel = roles.runners.cancel.clone();
             roles.runners.spawn("runners", async move { pool.run(cancel).await.map_err(Into::into) });
+            if !config.bus.is_embedded() {
+                let settings = RecoverySettings::default();
+                roles.deciders.run("pool sweeper", |cancel| run_pool_sweeper(services.clone(), settings, cancel));
+            }
         }
         start_schedulers(wiring, &mut roles);
         if config.node.has(Role::Sensors) {
@@ -251,7 +258,9 @@ impl Roles {
                 }
             });
         }
+        let redundancy = Arc::new(RedundancyMonitor::new(config, services.clone(), group.clone())?);
         if config.cluster.is_on() {
+            roles.turns.run_until_stopped("redundancy", redundancy.clone().watch(config.cluster.redundancy_delay.0));
             roles.turns.run_until_stopped("former nodes", former_nodes::run(store.clone(), group.clone()));
             roles.after.run_until_stopped("revocations", revocations::run(store.clone(), group.clone()));
             let (services, node, readiness) = ((*services).clone(), config.node_name(), readiness.clone());
@@ -261,7 +270,7 @@ impl Roles {
             roles.after.run_until_stopped("health", readiness.clone().watch());
         }
         roles.after.run("orphans", runners::process::orphans::reap);
-        let gateway = Gateway::build(gateway_options(wiring, chat)?);
+        let gateway = Gateway::build(gateway_options(wiring, chat, redundancy)?);
         if let Some(local) = local {
             let gateway = gateway.clone();
             roles.api.run("local API", |cancel| async move { gateway.serve_local(local, cancel).await });
@@ -476,7 +485,11 @@ fn runner_options(wiring: &RoleContext<'_>, python: PythonOptions) -> RunnerOpti
     }
 }
 
-fn gateway_options(wiring: &RoleContext<'_>, chat: Option<Arc<dyn ChatReceiver>>) -> Result<GatewayOptions> {
+fn gateway_options(
+    wiring: &RoleContext<'_>,
+    chat: Option<Arc<dyn ChatReceiver>>,
+    redundancy: Arc<RedundancyMonitor>,
+) -> Result<GatewayOptions> {
     let RoleContext { config, services, membership, addresses, readiness, .. } = *wiring;
     let api_url = config.auth.api_url.clone().or_else(|| {
         // An address that only this machine can reach is useless to others.
@@ -494,7 +507,7 @@ fn gateway_options(wiring: &RoleContext<'_>, chat: Option<Arc<dyn ChatReceiver>>
         allow_host: hosts,
         api_url,
         readiness: readiness.clone(),
-        cluster: Some(membership.clone()),
+        cluster: Some(Arc::new(ClusterApi { membership: membership.clone(), redundancy })),
         chat,
         limits: Limits {
             max_page_size: config.api.max_page_size,

@@ -87,6 +87,7 @@ fn doctor_names_mistakes_and_what_to_do() {
     let _node = Node::start(&data);
     let (is_well, text) = doctor();
     assert!(is_well && text.contains("ok    nodes"), "{text}");
+    assert!(!text.contains("redundancy"), "a single node has none to lose: {text}");
     assert!(text.contains("WARN  python") && text.contains("set action_executions_ttl"), "{text}");
 }
 

@@ -40,6 +40,7 @@ struct Ports {
 pub struct SmtpServer {
     process: Option<Child>,
     python: PathBuf,
+    host: String,
     ports: Ports,
     dir: tempfile::TempDir,
 }
@@ -47,12 +48,17 @@ pub struct SmtpServer {
 impl SmtpServer {
     /// Returns `None` if the server can't be installed.
     pub async fn start() -> Result<Option<Self>> {
+        Self::start_on("localhost").await
+    }
+
+    /// Like [`start`](Self::start), but on another address of this machine.
+    pub async fn start_on(host: &str) -> Result<Option<Self>> {
         let Some(programs) = crate::programs("smtp-venv", &PACKAGES)? else { return Ok(None) };
         let mut authority = CertificateParams::new(Vec::new())?;
         authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         authority.distinguished_name.push(DnType::CommonName, "Test authority");
         let (issuer, key) = (CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?, KeyPair::generate()?);
-        let certificate = CertificateParams::new(vec!["localhost".to_owned()])?.signed_by(&key, &issuer)?;
+        let certificate = CertificateParams::new(vec![host.to_owned()])?.signed_by(&key, &issuer)?;
         let ports = Ports { starttls: servers::free_port(), tls: servers::free_port(), plain: servers::free_port() };
         let dir = tempfile::tempdir()?;
         for (name, content) in [
@@ -63,7 +69,7 @@ impl SmtpServer {
         ] {
             std::fs::write(dir.path().join(name), content)?;
         }
-        let mut server = Self { process: None, python: programs.join("python"), ports, dir };
+        let mut server = Self { process: None, python: programs.join("python"), host: host.to_owned(), ports, dir };
         server.restart().await?;
         Ok(Some(server))
     }
@@ -78,7 +84,7 @@ impl SmtpServer {
     pub async fn restart(&mut self) -> Result<()> {
         self.stop().await;
         let mut command = Command::new(&self.python);
-        command.args(["-c", include_str!("smtp_server.py")]).arg(self.dir.path());
+        command.args(["-c", include_str!("smtp_server.py")]).arg(self.dir.path()).arg(&self.host);
         let process = self.process.insert(command.stdout(Stdio::piped()).kill_on_drop(true).spawn()?);
         let mut lines = BufReader::new(process.stdout.as_mut().context("no output")?).lines();
         ensure!(tokio::time::timeout(TIMEOUT, lines.next_line()).await??.is_some(), "the mail server didn't start");
@@ -87,16 +93,16 @@ impl SmtpServer {
 
     /// Returns the URL of the port with STARTTLS.
     pub fn url(&self) -> String {
-        format!("smtp://localhost:{}", self.ports.starttls)
+        format!("smtp://{}:{}", self.host, self.ports.starttls)
     }
 
     pub fn tls_url(&self) -> String {
-        format!("smtps://localhost:{}", self.ports.tls)
+        format!("smtps://{}:{}", self.host, self.ports.tls)
     }
 
     /// Returns the URL of a port that has no TLS, and would take a password in the clear.
     pub fn plain_url(&self) -> String {
-        format!("smtp://localhost:{}", self.ports.plain)
+        format!("smtp://{}:{}", self.host, self.ports.plain)
     }
 
     pub fn ca_file(&self) -> PathBuf {

@@ -1,6 +1,6 @@
 """A mail server for tests, which requires TLS and a login.
 
-Usage: smtp_server.py DIRECTORY
+Usage: smtp_server.py DIRECTORY [HOST]
 
 The directory has cert.pem and key.pem. The server writes its ports to ports.json, and uses the same ones if that file
 exists. It appends each mail to mails.jsonl, and refuses recipients that begin with "unknown".
@@ -11,6 +11,7 @@ import email
 import email.policy
 import json
 import logging
+import socket
 import ssl
 import sys
 import warnings
@@ -52,7 +53,8 @@ def authenticate(_smtp: SMTP, _session: Session, _envelope: Envelope, _mechanism
     return AuthResult(success=login == LOGIN, handled=False)
 
 
-async def serve(directory: Path) -> None:
+async def serve(directory: Path, host: str = "localhost") -> None:
+    address = socket.gethostbyname(host)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(directory / "cert.pem", directory / "key.pem")
     mailbox, ports_file = Mailbox(directory / "mails.jsonl"), directory / "ports.json"
@@ -64,7 +66,7 @@ async def serve(directory: Path) -> None:
         # This one would take a password in the clear.
         ("plain", partial(smtp, auth_require_tls=False), None),
     ]:
-        server = await asyncio.get_running_loop().create_server(protocol, "127.0.0.1", ports.get(name, 0), ssl=context)
+        server = await asyncio.get_running_loop().create_server(protocol, address, ports.get(name, 0), ssl=context)
         ports[name] = server.sockets[0].getsockname()[1]
     ports_file.with_suffix(".new").write_text(json.dumps(ports))
     ports_file.with_suffix(".new").replace(ports_file)
@@ -75,4 +77,4 @@ async def serve(directory: Path) -> None:
 if __name__ == "__main__":
     logging.getLogger("mail.log").setLevel(logging.CRITICAL)
     warnings.simplefilter("ignore")
-    asyncio.run(serve(Path(sys.argv[1])))
+    asyncio.run(serve(Path(sys.argv[1]), *sys.argv[2:]))

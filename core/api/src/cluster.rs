@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 pub use model::Dependency;
+pub use model::cluster::redundancy::Redundancy;
 use model::{Duty, Id, Status, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,7 @@ use crate::endpoint::endpoints;
 endpoints! {
     GetClusterStatus: Api GET "/cluster/status" => ClusterStatus;
     ListClusterNodes: Api GET "/cluster/nodes" => Vec<ClusterNode>;
+    GetClusterRedundancy: Api GET "/cluster/redundancy" => Redundancy;
     GetClusterWork: Api GET "/cluster/work" => ClusterWork;
     RemoveMember { name }: Api DELETE "/cluster/members/{name}" => Empty, status: NO_CONTENT;
     CordonMember { name }: Api PUT "/cluster/members/{name}/cordon" => Empty, status: NO_CONTENT;

@@ -39,6 +39,7 @@ pub use cluster::node_report::{NodeReport, RbacObstacle, ServiceAddress};
 pub use cluster::node_state::{Dependency, NodeState};
 pub use cluster::pool::{Pool, PoolName, PoolNameError};
 pub use cluster::recovery_attempt::{GuardOutcome, RecoveryAttempt};
+pub use cluster::redundancy::RedundancyRecord;
 pub use cluster::safeguard::Safeguard;
 pub use cluster::{Cordon, Revocation, RunnerLease, StoreOwner};
 pub use execution::bulk_operation::{BulkChange, BulkFailure, BulkOperation};
@@ -114,5 +115,5 @@ collections! {
     Execution, OutputChunk, Permit, execution::idempotency::IdempotencyRecord, ResourceSnapshot, trigger::timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, OutboxMessage, SecondFactorUse, BulkOperation,
     execution::wait::KeptSignal, FileLink, StoredFile,
-    RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool, RbacSwitch,
+    RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool, RbacSwitch, RedundancyRecord,
 }

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use api::Empty;
 use api::cluster::{
-    ClusterMember, ClusterNode, ClusterStatus, ClusterWork, CordonMember, GetClusterStatus, GetClusterWork,
-    ListClusterNodes, NewLeader, NodeCordon, OldestWaitingExecution, RemoveMember, TransferLeadership, UncordonMember,
+    ClusterMember, ClusterNode, ClusterStatus, ClusterWork, CordonMember, GetClusterRedundancy, GetClusterStatus,
+    GetClusterWork, ListClusterNodes, NewLeader, NodeCordon, OldestWaitingExecution, Redundancy, RemoveMember,
+    TransferLeadership, UncordonMember,
 };
 use auth::Permission;
 use domain::Feature;
@@ -22,6 +23,7 @@ pub fn routes() -> Vec<Route> {
     routes_of![
         GetClusterStatus,
         ListClusterNodes,
+        GetClusterRedundancy,
         GetClusterWork,
         RemoveMember,
         CordonMember,
@@ -80,6 +82,14 @@ impl Handler for ListClusterNodes {
             }
         };
         Response::json(&status.members.iter().map(show).collect())
+    }
+}
+
+impl Handler for GetClusterRedundancy {
+    const SPEC: Spec = Spec::new("Check whether the cluster can lose another machine.", RouteAccess::Login);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Redundancy>> {
+        Response::json(&group(&ctx)?.redundancy().await)
     }
 }
 

@@ -27,6 +27,10 @@ impl Cluster for Group {
         Ok(serde_json::from_value(status).unwrap())
     }
 
+    async fn redundancy(&self) -> api::cluster::Redundancy {
+        domain::cluster::redundancy::assess(Vec::new())
+    }
+
     async fn remove(&self, member: &str) -> Result<(), ClusterError> {
         match member {
             "n2" => {

@@ -18,6 +18,10 @@ impl Standbys {
         (0..count).map(start).collect::<Result<_>>().map(Self)
     }
 
+    pub fn servers(&mut self) -> &mut [Postgres] {
+        &mut self.0
+    }
+
     /// Returns the URL of all servers, with the primary last.
     pub fn url(&self, primary: &Postgres) -> String {
         Postgres::url_of(self.0.iter().chain([primary]))

@@ -3,6 +3,7 @@
 mod backups;
 mod groups;
 mod majority;
+mod redundancy;
 mod restores;
 mod support;
 mod upgrade;

@@ -4,8 +4,8 @@ use anyhow::{Context, Result};
 use model::resource::stored_json;
 use model::trigger::timer::TimerCursor;
 use model::{
-    Collection, Cordon, Execution, Id, Keys, NodeReport, NodeState, PackNodeStatus, Resource, ResourceVisitor,
-    Revocation, RunnerLease, SensorReport, StoreOwner, TriggerInstance,
+    Collection, Cordon, Execution, Id, Keys, NodeReport, NodeState, PackNodeStatus, RedundancyRecord, Resource,
+    ResourceVisitor, Revocation, RunnerLease, SensorReport, StoreOwner, TriggerInstance,
 };
 use store::{Batch, Condition, Document, Query, Store, StoreError, Write};
 
@@ -17,10 +17,11 @@ const PAGE_BYTES: usize = 4 << 20;
 const MAX_ATTEMPTS: u32 = 5;
 
 /// Collections that describe the nodes of one installation. They aren't copied.
-const OF_NODES: [&Collection; 7] = [
+const OF_NODES: [&Collection; 8] = [
     StoreOwner::COLLECTION,
     Cordon::COLLECTION,
     RunnerLease::COLLECTION,
+    RedundancyRecord::COLLECTION,
     NodeReport::COLLECTION,
     NodeState::COLLECTION,
     PackNodeStatus::COLLECTION,

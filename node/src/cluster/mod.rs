@@ -6,6 +6,7 @@
 //! * [`store_owner`], [`fences`], [`revocations`]: the group's relation to the store. [`reset`]: replacing a group.
 //! * [`cordon`], [`drain`]: nodes that take no new work, and the commands for that.
 //! * [`former_nodes`]: deletes the reports of nodes that have left.
+//! * [`redundancy`]: checks whether the cluster can lose another machine.
 
 pub mod cordon;
 mod drain;
@@ -14,6 +15,7 @@ pub mod former_nodes;
 pub mod gauges;
 pub mod peer_client;
 pub mod port;
+pub mod redundancy;
 pub mod reset;
 pub mod revocations;
 mod status_json;
@@ -23,7 +25,9 @@ pub mod store_owner;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use api::cluster::{GetClusterStatus, LeadershipTransfer, RemoveMember, TransferLeadership};
+use api::cluster::{
+    GetClusterRedundancy, GetClusterStatus, LeadershipTransfer, Redundancy, RemoveMember, TransferLeadership,
+};
 use api_client::IntoRequest;
 use raft::pki;
 
@@ -52,16 +56,7 @@ pub async fn run(command: ClusterCommand) -> Result<()> {
             print(&format!("{}\n{}", to_certificate.display(), to_key.display()))
         }
         ClusterCommand::Token { ca_dir, ttl } => print(&pki::mint_token(&ca_dir, ttl.0)?),
-        ClusterCommand::Status { json, target } => {
-            let status = match connect(&target)? {
-                AdminClient::Api(api) => api.send(GetClusterStatus).await?.document(),
-                AdminClient::Node(node) => node.status().await?,
-            };
-            if json {
-                return print(&serde_json::to_string_pretty(&status)?);
-            }
-            print(&status_text::status(&serde_json::from_value(status).context("the status can't be read")?))
-        }
+        ClusterCommand::Status { json, target } => show_status(&target, json).await,
         ClusterCommand::Remove { name, target } => {
             match connect(&target)? {
                 AdminClient::Api(api) => drop(api.send(RemoveMember { name: name.clone() }).await?),
@@ -86,6 +81,33 @@ pub async fn run(command: ClusterCommand) -> Result<()> {
             print(&format!("{leader} leads"))
         }
     }
+}
+
+async fn show_status(target: &Target, is_json: bool) -> Result<()> {
+    let mut status = match connect(target)? {
+        AdminClient::Api(api) => api.send(GetClusterStatus).await?.document(),
+        AdminClient::Node(node) => node.status().await?,
+    };
+    if is_json {
+        let redundancy = serde_json::to_value(ask_redundancy(target).await.ok())?;
+        status.as_object_mut().context("the status can't be read")?.insert("redundancy".to_owned(), redundancy);
+        return print(&serde_json::to_string_pretty(&status)?);
+    }
+    let status = status_text::status(&serde_json::from_value(status).context("the status can't be read")?);
+    match ask_redundancy(target).await {
+        Ok(redundancy) if redundancy.components.is_empty() => print(&status),
+        Ok(redundancy) => print(&format!("{status}\n\n{}", status_text::redundancy(&redundancy))),
+        Err(error) => print(&format!("{status}\n\nRedundancy: unknown. The node can't check it: {error:#}")),
+    }
+}
+
+/// Asks the API. Unlike the port for other nodes, it doesn't answer while the node starts or has no store.
+async fn ask_redundancy(target: &Target) -> Result<Redundancy> {
+    let api = match target.api_client()? {
+        Some(api) => api,
+        None => LocalAccess::open(&target.local_node(), TOKEN_TTL)?.client()?,
+    };
+    api.call(GetClusterRedundancy).await
 }
 
 /// The service that answers a command.

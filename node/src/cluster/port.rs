@@ -1,6 +1,8 @@
 //! The Raft group as the other crates see it: `/v1/cluster` of the gateway, and the nodes that have packs.
 
-use api::cluster::ClusterStatus;
+use std::sync::Arc;
+
+use api::cluster::{ClusterStatus, Redundancy};
 use async_trait::async_trait;
 use domain::executions::pools::PoolNodes;
 use domain::{ClusterNodes, Feature};
@@ -8,6 +10,7 @@ use gateway::{Cluster, ClusterError};
 use model::PoolName;
 use raft::RaftError;
 
+use super::redundancy::RedundancyMonitor;
 use super::status_json::shown;
 use crate::config::Role;
 use crate::membership::{Membership, WITHOUT_PYTHON};
@@ -62,24 +65,35 @@ impl ClusterNodes for Membership {
     }
 }
 
+/// The source of `/v1/cluster`.
+#[derive(Debug)]
+pub struct ClusterApi {
+    pub membership: Arc<Membership>,
+    pub redundancy: Arc<RedundancyMonitor>,
+}
+
 #[async_trait]
-impl Cluster for Membership {
+impl Cluster for ClusterApi {
     async fn status(&self) -> Result<ClusterStatus, ClusterError> {
-        Ok(shown(self.group.status()))
+        Ok(shown(self.membership.group.status()))
+    }
+
+    async fn redundancy(&self) -> Redundancy {
+        self.redundancy.check().await
     }
 
     async fn remove(&self, member: &str) -> Result<(), ClusterError> {
-        let known = self.is_member(member);
+        let known = self.membership.is_member(member);
         // For other names, too: the group refuses certificates that a removed node may still have.
-        let removed = self.group.remove_node(member).await.map_err(failed);
+        let removed = self.membership.group.remove_node(member).await.map_err(failed);
         known.and(removed)
     }
 
     async fn transfer(&self, to: Option<&str>) -> Result<String, ClusterError> {
         if let Some(to) = to {
-            self.is_member(to)?;
+            self.membership.is_member(to)?;
         }
-        self.group.transfer_leader(to).await.map_err(failed)
+        self.membership.group.transfer_leader(to).await.map_err(failed)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The Raft group's status as text.
 
-use api::cluster::{ClusterMember, ClusterStatus};
+use api::cluster::{ClusterMember, ClusterStatus, Redundancy};
 
 /// Formats the status as a few lines and tables.
 pub fn status(status: &ClusterStatus) -> String {
@@ -43,6 +43,18 @@ pub fn status(status: &ClusterStatus) -> String {
     out.trim_end().to_owned()
 }
 
+/// Formats the answer, and each component with its next step.
+pub fn redundancy(redundancy: &Redundancy) -> String {
+    let width = redundancy.components.iter().map(|component| component.title.len()).max().unwrap_or(0);
+    let line = |title: &str, state: &str, text: &str| format!("\n  {title:<width$}  {state:<7}  {text}");
+    let mut out = format!("Redundancy: {}. {}", redundancy.state.as_str(), redundancy.summary);
+    for component in &redundancy.components {
+        out += &line(&component.title, component.state.as_str(), &component.summary);
+        out.extend(component.advice.as_ref().map(|advice| line("", "", advice)));
+    }
+    out
+}
+
 /// Returns `true` if the node that answers has no leader that a majority follows. It goes on naming the last one.
 pub fn lacks_majority(status: &ClusterStatus) -> bool {
     let Some(leader) = &status.leader else { return true };
@@ -55,7 +67,7 @@ pub fn lacks_majority(status: &ClusterStatus) -> bool {
 }
 
 /// A member that has lost its session is down. Without a majority no session ends, so only contact tells.
-fn is_up(status: &ClusterStatus, member: &ClusterMember) -> bool {
+pub fn is_up(status: &ClusterStatus, member: &ClusterMember) -> bool {
     if lacks_majority(status) {
         return member.reachable;
     }

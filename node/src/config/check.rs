@@ -98,6 +98,7 @@ fn check_servers(config: &Config) -> Result<(), ConfigError> {
     if !workflow.is_embedded() && workflow.url_file.is_none() {
         check_scheme("workflow.url", &workflow.url, &["postgres", "postgresql"])?;
     }
+    workflow.etcd_urls.iter().try_for_each(|url| check_scheme("workflow.etcd_urls", url, &["http", "https"]))?;
     let has_connections = workflow.is_embedded() || workflow.pool_size >= 3;
     require(has_connections, "workflow.pool_size", "must be at least 3")?;
 

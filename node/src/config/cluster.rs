@@ -71,6 +71,8 @@ pub struct Cluster {
     pub ephemeral: bool,
     /// Time without contact after which the leader removes this node, if it is ephemeral.
     pub ephemeral_timeout: ConfigDuration,
+    /// Time that a loss of redundancy, or its end, must last before it raises an event.
+    pub redundancy_delay: ConfigDuration,
 }
 
 impl Cluster {

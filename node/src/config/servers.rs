@@ -74,6 +74,8 @@ pub struct Workflow {
     pub password_file: Option<PathBuf>,
     /// Maximum number of connections.
     pub pool_size: u32,
+    /// Addresses at which the members of Patroni's etcd serve `/health`.
+    pub etcd_urls: Vec<ServerUrl>,
     pub tls: Tls,
     /// Maximum number of workflows and action chains that may be nested in each other.
     pub max_depth: usize,

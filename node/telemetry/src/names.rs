@@ -180,6 +180,11 @@ const METRICS: &[Metric] = &[
         &[],
         "Members of the group without a session, as this node sees them. Without a leader, also those that it can't reach.",
     ),
+    gauge(
+        "squall_redundancy",
+        &["component", "state"],
+        "1 for the current state of a component's redundancy (ok, unknown, none or lost), else 0. Only the voters of a cluster report it.",
+    ),
     counter(
         "squall_rule_events_suppressed_total",
         &["reason"],

@@ -55,7 +55,7 @@ mod tests {
     #[test]
     fn the_lists_can_be_read() {
         let now = Timestamp::from_micros(0);
-        assert_eq!(trigger_types(now).len(), 18);
+        assert_eq!(trigger_types(now).len(), 19);
         let policies: Vec<String> = policy_types().into_iter().map(|found| found.reference).collect();
         assert_eq!(
             policies,

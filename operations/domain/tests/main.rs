@@ -8,6 +8,7 @@ mod executions;
 mod flow_control;
 mod jobs;
 mod leases;
+mod redundancy;
 mod resources;
 mod results;
 mod running_claims;

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use model::cluster::members::MemberSet;
 use model::{PoolName, Timestamp};
 
 use crate::error::BusError;
@@ -54,6 +55,11 @@ pub trait Bus: Send + Sync + Debug {
 
     /// Checks that the bus works, for the readiness probe.
     async fn health_check(&self) -> Result<(), BusError>;
+
+    /// Asks each member of the server for its state. Returns `None` for an embedded bus.
+    async fn members(&self) -> Option<MemberSet> {
+        None
+    }
 
     /// Adds a consumer of dead letters. Each goes to one consumer, and again if that one dropped it.
     fn dead_letters(&self) -> Result<Consumer<DeadLetter>, BusError>;

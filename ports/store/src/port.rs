@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::fmt::Debug;
 
 use async_trait::async_trait;
+use model::cluster::members::MemberSet;
 use model::resource::stored_json;
 use model::{Collection, Id, Key, Resource, Versioned};
 
@@ -127,6 +128,11 @@ pub trait Store: Send + Sync + Debug {
 
     /// Checks that the store responds and accepts writes, for readiness probes.
     async fn health_check(&self) -> Result<()>;
+
+    /// Asks each member of the server for its state. Returns `None` for an embedded store.
+    async fn members(&self) -> Option<MemberSet> {
+        None
+    }
 }
 
 /// Typed access, implemented for every store.

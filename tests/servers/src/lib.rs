@@ -15,6 +15,7 @@
 //! Nothing here is part of the product. Calls block; async code should use `spawn_blocking`, though tests needn't.
 
 pub mod binaries;
+mod etcd;
 mod mongo;
 mod mongo_shards;
 pub mod pgbouncer;
@@ -29,6 +30,7 @@ pub mod slapd;
 mod vault;
 mod zookeeper;
 
+pub use etcd::Etcd;
 pub use mongo::{Mongo, ReplicaSet};
 pub use mongo_shards::MongoShards;
 pub use pgbouncer::PgBouncer;

@@ -1,4 +1,4 @@
-//! ZooKeeper as a standalone server.
+//! ZooKeeper as a standalone server, or as an ensemble.
 
 use std::fs;
 use std::path::Path;
@@ -22,6 +22,8 @@ pub struct ZooKeeper {
     pub port: u16,
     bind: String,
     tick_millis: u32,
+    /// Lines of the configuration that describe the ensemble.
+    ensemble: String,
 }
 
 impl ZooKeeper {
@@ -38,10 +40,27 @@ impl ZooKeeper {
         Self::start_with(dir, bind, USUAL_TICK_MILLIS)
     }
 
+    /// Starts the members of an ensemble without waiting for a leader.
+    pub fn start_ensemble(dir: &Path, size: usize, bind: &str) -> Result<Vec<Self>> {
+        let mut ensemble = "initLimit=30\nsyncLimit=15\n".to_owned();
+        ensemble.extend((1..=size).map(|id| format!("server.{id}=127.0.0.1:{}:{}\n", free_port(), free_port())));
+        let start = |id: usize| {
+            let dir = dir.join(id.to_string());
+            fs::create_dir_all(dir.join("data"))?;
+            fs::write(dir.join("data/myid"), id.to_string())?;
+            let (process, bind, ensemble) = (Process::new("zookeeper", &dir), bind.to_owned(), ensemble.clone());
+            let mut server = Self { process, port: free_port(), bind, tick_millis: USUAL_TICK_MILLIS, ensemble };
+            server.start()?;
+            Ok(server)
+        };
+        (1..=size).map(start).collect()
+    }
+
     fn start_with(dir: &Path, bind: &str, tick_millis: u32) -> Result<Self> {
         fs::create_dir_all(dir)?;
         let process = Process::new("zookeeper", dir);
-        let mut server = Self { process, port: free_port(), bind: bind.to_owned(), tick_millis };
+        let mut server =
+            Self { process, port: free_port(), bind: bind.to_owned(), tick_millis, ensemble: String::new() };
         server.start()?;
         Ok(server)
     }
@@ -57,7 +76,7 @@ impl ZooKeeper {
             self.port,
             self.tick_millis
         );
-        fs::write(&config, text)?;
+        fs::write(&config, text + self.ensemble.as_str())?;
         fs::write(
             dir.join("log4j.properties"),
             "log4j.rootLogger=WARN, out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender\nlog4j.appender.out.layout=org.apache.log4j.PatternLayout\nlog4j.appender.out.layout.ConversionPattern=%d %p %m%n\n",

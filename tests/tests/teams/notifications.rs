@@ -25,7 +25,7 @@ fn pack(name: &str, smtp: &SmtpServer) -> Value {
     json!({
         "pack.yaml": manifest,
         "config.schema.yaml": {"password": {"type": "string", "secret": true}, "other": {"type": "string"}},
-        "routes/mail.yaml": {"name": "mail", "mail": mail, "packs": ["*"], "events": ["failed", "recovered", "late", "approval"]},
+        "routes/mail.yaml": {"name": "mail", "mail": mail, "packs": ["*"], "events": ["failed", "recovered", "late", "approval", "redundancy"]},
         "actions/job.yaml": {"name": "job", "runner_type": "local-shell-cmd", "parameters": {
             "code": {"type": "integer", "default": 0}, "cmd": {"default": script, "immutable": true},
         }},
@@ -69,6 +69,23 @@ fn inbox(smtp: &SmtpServer, pack: &str) -> impl Iterator<Item = Mail> {
 
 async fn received(smtp: &SmtpServer, pack: &str, subject: &str) -> Mail {
     eventually(subject, DEADLINE, || async { inbox(smtp, pack).find(|mail| mail.subject == subject) }).await
+}
+
+#[tokio::test]
+async fn redundancy_is_reported_only_by_routes_without_a_team() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let Teams { admin, ana, .. } = &Teams::start().await?;
+    for (api, name) in [(ana, "db"), (admin, "ops")] {
+        install(api, name, &smtp).await?;
+    }
+    let payload =
+        json!({"state": "ok", "summary": "", "components": [], "since": "2026-01-01T00:00:00Z", "web_url": ""});
+    admin.post("/v1/webhooks/st2", &json!({"trigger": "core.st2.cluster.redundancy", "payload": payload})).await?;
+    received(&smtp, "ops", "Recovered: cluster redundancy").await;
+    run(admin, "core.notify", json!({"route": "db.mail", "subject": "Later", "text": "text"})).await?;
+    received(&smtp, "db", "Later").await;
+    assert_eq!(inbox(&smtp, "db").count(), 1);
+    Ok(())
 }
 
 #[tokio::test]

@@ -645,6 +645,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/cluster/redundancy": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check whether the cluster can lose another machine.
+         * @description Needs: A login.
+         */
+        get: operations["get_cluster_redundancy"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/cluster/status": {
         parameters: {
             query?: never;
@@ -4481,6 +4501,11 @@ export interface components {
         Choices: {
             choices: components["schemas"]["Choice"][];
         };
+        /**
+         * @description A part of a cluster that has members of its own.
+         * @enum {string}
+         */
+        ClusterComponent: "raft" | "store" | "bus" | "workflow" | "failover" | "coordinator";
         ClusterMember: {
             /** @default  */
             name: string;
@@ -4696,6 +4721,16 @@ export interface components {
         /** @description Notice that a list has changed. Only clients that use `every` can receive it. */
         CollectionChangeEvent: {
             collection: components["schemas"]["ChangedCollection"];
+        };
+        ComponentRedundancy: {
+            component: components["schemas"]["ClusterComponent"];
+            /** @description Name for people, such as `MongoDB`. */
+            title: string;
+            state: components["schemas"]["RedundancyState"];
+            summary: string;
+            /** @description The next step; null if there is nothing to do. */
+            advice: string | null;
+            members: components["schemas"]["MemberHealth"][];
         };
         /** @description Configured values of a pack. May contain Jinja expressions that refer to the datastore. */
         Config: {
@@ -5375,6 +5410,12 @@ export interface components {
              */
             file_path: string;
         };
+        MemberHealth: {
+            /** @description A node's name, or a server's `host:port`. */
+            name: string;
+            /** @description Null for a healthy member. */
+            problem: string | null;
+        };
         MissedTransition: {
             task: string;
             /**
@@ -5959,6 +6000,18 @@ export interface components {
             /** @description Payload of the new instance. Its `__context.original_id` names the original. */
             payload: unknown;
         };
+        Redundancy: {
+            /** @description The worst state of a component. */
+            state: components["schemas"]["RedundancyState"];
+            summary: string;
+            /** @description Empty on a single node. */
+            components: components["schemas"]["ComponentRedundancy"][];
+        };
+        /**
+         * @description The states from best to worst.
+         * @enum {string}
+         */
+        RedundancyState: "ok" | "unknown" | "none" | "lost";
         /** @description Number of registered resources of each kind that was processed. */
         RegisteredCounts: {
             /** Format: uint */
@@ -6192,7 +6245,7 @@ export interface components {
          * @description An event that a route can report.
          * @enum {string}
          */
-        RouteEvent: "failed" | "recovered" | "late" | "approval";
+        RouteEvent: "failed" | "recovered" | "late" | "approval" | "redundancy";
         RouteTest: {
             delivered: boolean;
             /** @description The reason why the sample wasn't delivered. */
@@ -7547,11 +7600,13 @@ export type ChangedResource = components['schemas']['ChangedResource'];
 export type ChatRoute = components['schemas']['ChatRoute'];
 export type Choice = components['schemas']['Choice'];
 export type Choices = components['schemas']['Choices'];
+export type ClusterComponent = components['schemas']['ClusterComponent'];
 export type ClusterMember = components['schemas']['ClusterMember'];
 export type ClusterNode = components['schemas']['ClusterNode'];
 export type ClusterStatus = components['schemas']['ClusterStatus'];
 export type ClusterWork = components['schemas']['ClusterWork'];
 export type CollectionChangeEvent = components['schemas']['CollectionChangeEvent'];
+export type ComponentRedundancy = components['schemas']['ComponentRedundancy'];
 export type Config = components['schemas']['Config'];
 export type ConfigSchema = components['schemas']['ConfigSchema'];
 export type ContextChainTask = components['schemas']['ContextChainTask'];
@@ -7617,6 +7672,7 @@ export type LiveActionEvent = components['schemas']['LiveActionEvent'];
 export type MailRoute = components['schemas']['MailRoute'];
 export type ManagedKind = components['schemas']['ManagedKind'];
 export type MappingFile = components['schemas']['MappingFile'];
+export type MemberHealth = components['schemas']['MemberHealth'];
 export type MissedTransition = components['schemas']['MissedTransition'];
 export type NamePattern = components['schemas']['NamePattern'];
 export type NewLeader = components['schemas']['NewLeader'];
@@ -7671,6 +7727,8 @@ export type RbacPlan = components['schemas']['RbacPlan'];
 export type RbacPreview = components['schemas']['RbacPreview'];
 export type RbacStatus = components['schemas']['RbacStatus'];
 export type ReEmittedTriggerInstance = components['schemas']['ReEmittedTriggerInstance'];
+export type Redundancy = components['schemas']['Redundancy'];
+export type RedundancyState = components['schemas']['RedundancyState'];
 export type RegisteredCounts = components['schemas']['RegisteredCounts'];
 export type RegisteredPacks = components['schemas']['RegisteredPacks'];
 export type RejectedDelivery = components['schemas']['RejectedDelivery'];
@@ -9650,6 +9708,26 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ClusterNode"][];
+                };
+            };
+        };
+    };
+    get_cluster_redundancy: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Check whether the cluster can lose another machine. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Redundancy"];
                 };
             };
         };

@@ -3,10 +3,12 @@
 pub mod critical_task;
 pub mod duty;
 pub mod garbage_clock;
+pub mod members;
 pub mod node_report;
 pub mod node_state;
 pub(crate) mod pool;
 pub(crate) mod recovery_attempt;
+pub mod redundancy;
 pub mod safeguard;
 
 use serde::{Deserialize, Serialize};

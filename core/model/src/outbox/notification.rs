@@ -13,6 +13,8 @@ named_enum! {
         Approval = "approval",
         /// A run has ended because a person rejected its approval.
         Rejected = "rejected",
+        /// The cluster can't lose another machine.
+        Redundancy = "redundancy",
         /// A message of `core.notify`.
         Message = "message",
         Test = "test",

@@ -103,6 +103,7 @@ named_enum! {
         Recovered = "recovered",
         Late = "late",
         Approval = "approval",
+        Redundancy = "redundancy",
     }
 }
 

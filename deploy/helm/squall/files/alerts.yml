@@ -46,10 +46,14 @@ groups:
           runbook: docs/operations/alerts.md#squallsecretsourcedown
       - alert: SquallStoreSlow
         # Latency slows down all reads. Packet loss slows down some, each by a retransmission timeout.
-        # Both can fail scrapes too, which `last_over_time` bridges.
+        # Both can fail scrapes too, which `last_over_time` bridges. A burst of slow reads stays in its range for longer
+        # than `for`, so the range before it must have been slow as well.
         expr: |
           last_over_time(squall_store_round_trip_seconds[3m]) > 0.025
-            or rate(squall_store_read_seconds_bucket{le="0.1"}[3m]) / ignoring (le) rate(squall_store_read_seconds_count[3m]) < 0.95
+            or (
+              rate(squall_store_read_seconds_bucket{le="0.1"}[3m]) / ignoring (le) rate(squall_store_read_seconds_count[3m]) < 0.95
+              and rate(squall_store_read_seconds_bucket{le="0.1"}[3m] offset 3m) / ignoring (le) rate(squall_store_read_seconds_count[3m] offset 3m) < 0.95
+            )
         for: 1m
         labels:
           severity: warning
@@ -72,6 +76,15 @@ groups:
         annotations:
           summary: "A member of the cluster is down"
           runbook: docs/operations/alerts.md#squallmemberdown
+      - alert: SquallRedundancyLost
+        # The average keeps the alert pending while a crashing member comes up for a moment.
+        expr: max by (job, component) (avg_over_time(squall_redundancy{state="lost"}[3m])) > 0.5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster can't lose another machine: {{ $labels.component }} has no spare member"
+          runbook: docs/operations/alerts.md#squallredundancylost
       - alert: SquallLeaderChanges
         expr: max by (job) (increase(squall_raft_leader_changes_total[15m])) > 5
         labels:

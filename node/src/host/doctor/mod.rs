@@ -5,6 +5,7 @@ mod cluster;
 mod commits;
 mod host;
 mod outbox;
+mod redundancy;
 mod references;
 mod secrets;
 mod ssh;
@@ -98,6 +99,7 @@ pub async fn run(node: &LocalNode) -> Result<()> {
         Ok(Some(access)) => {
             let api = access.client()?;
             let mut findings = cluster::check(&api).await;
+            findings.extend(redundancy::check(&api).await);
             findings.push(secrets::check(&api, &key_file).await);
             findings.extend(references::check(&api).await);
             findings.extend(outbox::check(&api).await);

@@ -89,8 +89,9 @@ fn check_webhook(webhook: &WebhookRoute) -> Result<()> {
 }
 
 fn check_selection(route: &Route) -> Result<()> {
-    if route.reports(RouteEvent::Recovered) && !route.reports(RouteEvent::Failed) && !route.reports(RouteEvent::Late) {
-        return Err(invalid("events", "can have recovered only together with failed or late"));
+    let problems = [RouteEvent::Failed, RouteEvent::Late, RouteEvent::Redundancy];
+    if route.reports(RouteEvent::Recovered) && !problems.into_iter().any(|event| route.reports(event)) {
+        return Err(invalid("events", "can have recovered only together with failed, late or redundancy"));
     }
     let lacks_pack = |action: &str| !action.contains('.') && !action.ends_with('*');
     for (field, actions) in [("actions", &route.actions), ("exclude_actions", &route.exclude_actions)] {

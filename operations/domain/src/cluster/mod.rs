@@ -3,4 +3,5 @@
 pub mod crash_guard;
 pub mod duty;
 pub mod jobs;
+pub mod redundancy;
 pub mod runner_leases;

@@ -7,6 +7,7 @@ pub(crate) mod audience;
 mod destination;
 pub(crate) mod incidents;
 pub(crate) mod messages;
+pub(crate) mod redundancy;
 mod sending;
 
 pub(crate) use audience::is_watched;

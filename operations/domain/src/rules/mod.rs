@@ -21,7 +21,8 @@ use crate::executions::show::mask::masked_parameters;
 use crate::rules::flow_control::keys::start_watching;
 use crate::storage::conflict_retries::ConflictRetries;
 use crate::triggers::{
-    FAILURE_TRIGGER, LATE_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER, check_parameters, find_trigger,
+    FAILURE_TRIGGER, LATE_TRIGGER, REDUNDANCY_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER, check_parameters,
+    find_trigger,
 };
 use crate::{DomainError, Feature, Result, Services};
 
@@ -158,6 +159,7 @@ async fn check(services: &Services, input: &RuleInput) -> Result<()> {
     match input.trigger_type.as_str() {
         FAILURE_TRIGGER => services.require(Feature::FAILURE_TRIGGER)?,
         RULE_FAILURE_TRIGGER | LATE_TRIGGER => services.require(Feature::RULE_REPORTS)?,
+        REDUNDANCY_TRIGGER => services.require(Feature::REDUNDANCY_TRIGGER)?,
         REMINDER_TRIGGER => services.require(Feature::REMINDERS)?,
         _ => {}
     }

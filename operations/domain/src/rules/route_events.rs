@@ -14,9 +14,11 @@ use crate::executions::show::output_tail::OutputTail;
 use crate::executions::wait::approval;
 use crate::routes::audience::{Job, Subject, jobs_of_run};
 use crate::routes::messages::{ProblemReport, facts, time};
-use crate::routes::{approvals, incidents};
+use crate::routes::{approvals, incidents, redundancy};
 use crate::triggers::ownership::INQUIRY_TRIGGER;
-use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER, payload};
+use crate::triggers::{
+    FAILURE_TRIGGER, LATE_TRIGGER, REDUNDANCY_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER, payload,
+};
 use crate::{Result, Services};
 
 /// Number of a trace's failed approvals that are compared with the cause of a failure.
@@ -37,6 +39,7 @@ pub async fn on_event(services: &Services, instance: &TriggerInstance) -> Result
         RULE_FAILURE_TRIGGER => Box::pin(on_failed_rule(services, instance)),
         LATE_TRIGGER => Box::pin(on_late_tick(services, instance)),
         INQUIRY_TRIGGER | REMINDER_TRIGGER => Box::pin(approvals::on_request(services, instance)),
+        REDUNDANCY_TRIGGER => Box::pin(redundancy::on_change(services, instance)),
         _ => return Ok(()),
     };
     if services.catalog.routes().await?.is_empty() { Ok(()) } else { report.await }

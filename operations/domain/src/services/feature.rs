@@ -62,6 +62,7 @@ impl Feature {
     pub const NESTED_ALERTS: Self = Self { name: "The failure trigger for nested runs", since: 9 };
     pub const EXPECTATIONS: Self = Self { name: "The field expect of rules", since: 9 };
     pub const RULE_REPORTS: Self = Self { name: "The triggers core.st2.rule.failed and core.st2.rule.late", since: 9 };
+    pub const REDUNDANCY_TRIGGER: Self = Self { name: "The trigger core.st2.cluster.redundancy", since: 9 };
     pub const RBAC_SWITCH: Self = Self { name: "The RBAC switch", since: 9 };
     pub const DIRECT_ASSIGNMENTS: Self = Self { name: "Shares and direct role assignments", since: 9 };
     pub const SCRIPT_PARAMETERS: Self = Self { name: "Parameters with env, option or verbatim", since: 9 };

@@ -28,6 +28,8 @@ pub const RULE_FAILURE_TRIGGER: &str = "core.st2.rule.failed";
 pub const LATE_TRIGGER: &str = "core.st2.rule.late";
 /// Trigger that is dispatched at the times in a waiting approval's `remind`.
 pub const REMINDER_TRIGGER: &str = "core.st2.approval.reminder";
+/// Trigger that is dispatched when the cluster can't lose another machine, and when that has ended.
+pub const REDUNDANCY_TRIGGER: &str = "core.st2.cluster.redundancy";
 
 /// Maximum depth of a payload: that of input, and one level for a webhook's `body`.
 const MAX_PAYLOAD_DEPTH: usize = MAX_INPUT_DEPTH + 1;

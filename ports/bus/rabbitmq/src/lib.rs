@@ -24,6 +24,7 @@
 //! | `outbox`, `pacing` | holding back the jobs of busy sources, which keeps the broker's queues short and fair |
 //! | `event_sender`, `events`, `event_sequence` | sending and receiving events, and detecting lost ones |
 //! | `lane`, `listener`, `replay` | activity, which only processes with a listener receive |
+//! | `members` | the state of each broker, for the check of redundancy |
 
 mod connect;
 mod connection;
@@ -36,6 +37,7 @@ mod events;
 mod jobs;
 mod lane;
 mod listener;
+mod members;
 mod options;
 mod outbox;
 mod pacing;
@@ -55,6 +57,7 @@ use async_trait::async_trait;
 use bus::{Bus, BusError, Consumer, DeadLetter, Event, Fanout, Job, Listener, LocalBus, Queue, Subscription, Topic};
 use futures::FutureExt;
 use futures::future::join_all;
+use model::cluster::members::MemberSet;
 use model::{PoolName, abort_on_panic};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
@@ -94,6 +97,8 @@ struct Adapter {
     /// Last known lengths of the broker's queues.
     broker_lens: Mutex<HashMap<Destination, (Instant, usize)>>,
     outboxes: Outboxes,
+    /// In the order of `brokers`.
+    probes: Mutex<Vec<Option<members::Probe>>>,
     tasks: TaskTracker,
     cancel: CancellationToken,
 }
@@ -115,6 +120,7 @@ impl RabbitBus {
             consuming,
             broker_lens: Default::default(),
             outboxes: Outboxes::default(),
+            probes: Mutex::default(),
             tasks: TaskTracker::new(),
             cancel: CancellationToken::new(),
             options,
@@ -167,6 +173,7 @@ impl RabbitBus {
         let mut publishing = adapter.publishing.clone();
         let _ = timeout(FLUSH_TIMEOUT, publishing.wait_for(Result::is_err)).await;
         adapter.cancel.cancel();
+        let _ = timeout(FLUSH_TIMEOUT, adapter.close_probes()).await;
         adapter.tasks.close();
         if timeout(TASK_SHUTDOWN_TIMEOUT, adapter.tasks.wait()).await.is_err() {
             tracing::warn!(left = adapter.tasks.len(), "parts of the bus did not end in time");
@@ -243,6 +250,10 @@ impl Bus for RabbitBus {
         self.0.local.health_check().await?;
         let checked = timeout(HEALTH_CHECK_TIMEOUT, self.0.check()).await;
         Ok(checked.map_err(|_| CallError::ProbeUnconfirmed)??)
+    }
+
+    async fn members(&self) -> Option<MemberSet> {
+        Some(self.0.observe_brokers().await)
     }
 
     fn dead_letters(&self) -> Result<Consumer<DeadLetter>, BusError> {

@@ -15,6 +15,7 @@
 
 mod janitor;
 mod listen;
+mod members;
 mod options;
 mod record;
 mod session;
@@ -31,6 +32,7 @@ use coordinator::{
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 
+pub use members::observe_members;
 pub use options::ZooKeeperOptions;
 use record::Record;
 use session::Session;

@@ -16,6 +16,7 @@ mod blobs;
 mod commit;
 mod documents;
 mod error;
+mod members;
 mod options;
 mod queries;
 mod reads;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::TryStreamExt;
+use model::cluster::members::MemberSet;
 use model::{Backoff, Collection, Id, Key};
 use mongodb::bson::{Document as Fields, doc};
 use mongodb::{Client, Database};
@@ -201,6 +202,10 @@ impl MongoStore {
 
 #[async_trait]
 impl Store for MongoStore {
+    async fn members(&self) -> Option<MemberSet> {
+        Some(crate::members::observe(&self.inner).await)
+    }
+
     async fn commit(&self, batch: Batch) -> Result<Vec<WriteOutcome>> {
         self.committer.commit(batch).await
     }

@@ -12,6 +12,7 @@ mod commit;
 mod durability;
 mod export;
 mod hosts;
+mod members;
 mod options;
 mod pool;
 mod session;
@@ -22,6 +23,7 @@ mod url;
 mod warnings;
 
 pub use durability::Durability;
+pub use members::PostgresMembers;
 pub use options::{PostgresOptions, TlsOptions};
 pub use startup::FORMAT;
 pub use state::PostgresState;

@@ -9,7 +9,7 @@ use super::inquiry;
 use super::waits::signals;
 use crate::executions::record::ancestors::{ancestors, cleaning_workflow};
 use crate::triggers::ownership::INQUIRY_TRIGGER;
-use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER};
+use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REDUNDANCY_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER};
 use crate::{Result, Services};
 
 pub(super) async fn exempts(
@@ -46,7 +46,7 @@ fn changes_nothing(execution: &Execution) -> bool {
 /// Returns `true` for a run that a failure or a question has caused.
 fn notifies_people(run: &Execution) -> bool {
     let name = run.cause.as_ref().map(|cause| cause.trigger_type_name.as_str());
-    [FAILURE_TRIGGER, RULE_FAILURE_TRIGGER, LATE_TRIGGER, INQUIRY_TRIGGER, REMINDER_TRIGGER]
+    [FAILURE_TRIGGER, RULE_FAILURE_TRIGGER, LATE_TRIGGER, INQUIRY_TRIGGER, REMINDER_TRIGGER, REDUNDANCY_TRIGGER]
         .iter()
         .any(|trigger| trigger.strip_prefix("core.") == name)
 }
