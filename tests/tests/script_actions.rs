@@ -165,3 +165,84 @@ async fn pack_add_creates_a_pack_and_overwrites_nothing() -> Result<()> {
     assert_eq!(api.get("/v1/actions/ops.clean_up/script").await?["parameters"][1]["passed_as"], "-d");
     Ok(())
 }
+
+/// Creates `ops.backup` with a schedule, a share for ana, and her as its approver.
+async fn offer_backup(node: &Node) -> Result<(Api, Value)> {
+    let api = with_pack(node).await?;
+    let body =
+        json!({"pack": "ops", "name": "backup", "script": "true", "parameters": [{"name": "pin", "type": "secret"}]});
+    api.post("/v1/actions/scripts", &body).await?;
+    let timer = json!({"type": "core.st2.IntervalTimer", "parameters": {"unit": "days", "delta": 1}});
+    let call = json!({"ref": "ops.backup", "parameters": {"pin": "hunter2"}});
+    let rule = json!({"pack": "ops", "name": "daily", "enabled": true, "trigger": timer, "action": call});
+    api.post("/v1/rules", &rule).await?;
+    let policy = json!({
+        "name": "ask", "policy_type": "action.approval", "resource_ref": "ops.backup", "parameters": {"users": ["ana"]},
+    });
+    let files = json!({"files": {"policies/ask.yaml": policy.to_string()}});
+    assert_eq!(api.call(Method::PUT, "/v1/packs/ops/files", Some(&files)).await?.status, 200);
+    api.post("/v1/users", &json!({"name": "ana"})).await?;
+    api.post("/v1/rbac/shares/ops.backup", &json!({"user": "ana"})).await?;
+    Ok((api, body))
+}
+
+/// Sends a request that must succeed, and returns the warnings in its response's header.
+async fn warnings(api: &Api, method: Method, path: &str, body: &Value) -> Result<String> {
+    let response = api.call(method, path, Some(body)).await?;
+    assert!(response.status < 300, "{}", response.text);
+    Ok(response.headers.get("x-squall-warnings").map_or("", |lines| lines.to_str().unwrap()).to_owned())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn changes_name_the_schedules_and_approvals_that_they_break() -> Result<()> {
+    let node = Node::start().await?;
+    let (api, mut body) = offer_backup(&node).await?;
+    let path = "/v1/actions/ops.backup/script";
+    assert_eq!(warnings(&api, Method::PUT, path, &body).await?, "");
+    for (parameter, reason) in [
+        (json!({"name": "pw", "required": true}), "there is no parameter pin; pw is required"),
+        (json!({"name": "pin", "type": "integer"}), "the value of pin is invalid"),
+    ] {
+        body["parameters"][0] = parameter;
+        let expected = json!([format!("The rule ops.daily can't run ops.backup until you edit it: {reason}.")]);
+        assert_eq!(warnings(&api, Method::PUT, path, &body).await?, expected.to_string());
+    }
+    let disabled = warnings(&api, Method::PUT, "/v1/users/ana/account", &json!({"enabled": false})).await?;
+    assert!(disabled.contains("ana is the only approver of ops.backup"), "{disabled}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn removing_an_action_ends_its_shares_and_names_what_refers_to_it() -> Result<()> {
+    let node = Node::start().await?;
+    let (api, body) = offer_backup(&node).await?;
+    let (names, unshared) = ("rule ops.daily, policy ops.ask", "no longer shared with: ana");
+    let is_shared = async || api.get("/v1/rbac/role_assignments").await.unwrap().to_string().contains("shared:");
+    let share = async |name: &str| api.post(&format!("/v1/rbac/shares/ops.{name}"), &json!({"user": "ana"})).await;
+    assert!(is_shared().await);
+    let deleted = warnings(&api, Method::DELETE, "/v1/actions/ops.backup", &json!({"remove_files": true})).await?;
+    assert!(deleted.contains(names) && deleted.contains(unshared), "{deleted}");
+    assert!(warnings(&api, Method::POST, "/v1/actions/scripts", &body).await?.contains(names));
+    assert!(!is_shared().await);
+
+    share("backup").await?;
+    let file = node.data_dir.join("packs/ops/actions/backup.yaml");
+    std::fs::write(&file, std::fs::read_to_string(&file)?.replace("name: backup", "name: second"))?;
+    let renamed = api.post("/v1/packs/register?changes=true", &json!({"packs": ["ops"]})).await?.to_string();
+    for part in ["ops.second replaces ops.backup", "resource_ref: ops.ask", unshared] {
+        assert!(renamed.contains(part), "{renamed}");
+    }
+    assert!(!is_shared().await);
+
+    share("second").await?;
+    let third = json!({"pack": "ops", "name": "third", "runner_type": "noop"});
+    assert!(warnings(&api, Method::PUT, "/v1/actions/ops.second", &third).await?.contains(unshared));
+    assert!(!is_shared().await);
+
+    api.post("/v1/actions", &json!({"pack": "ops", "name": "fourth", "runner_type": "noop"})).await?;
+    share("third").await?;
+    share("fourth").await?;
+    api.finished(&api.run("packs.unload", json!({"packs": ["ops"]})).await?, TEST_TIMEOUT).await;
+    assert!(!is_shared().await);
+    Ok(())
+}

@@ -10,7 +10,6 @@ use auth::{Permission, Target};
 use content::checks;
 use domain::DomainError;
 use domain::executions::admit::authorship::SavedContent;
-use domain::executions::wait::affected::Removal;
 use domain::secrets::former_secrets;
 use domain::triggers::{self, NewTriggerInstance};
 use model::{Action, Versioned};
@@ -19,7 +18,8 @@ use serde_json::{Value, json};
 use store::Batch;
 
 use super::ownership::Ownership;
-use crate::api::definition_warnings::{findings, with_findings, with_warnings};
+use super::references::{self, FormerName};
+use crate::api::definition_warnings::{findings, with_findings};
 use crate::api::packs::changes::{self, FileChange};
 use crate::api::packs::files;
 use crate::api::{pools, refuse_duplicate, refuse_system_pack};
@@ -111,20 +111,21 @@ async fn announce_files(ctx: &RequestContext, action: &Action, files: &[FileChan
     Ok(())
 }
 
-/// Stores a new action together with its files, with the caller's rights.
-pub(super) async fn create(ctx: &RequestContext, action: &Action, files: &[FileChange]) -> Result<()> {
+/// Stores a new action together with its files, with the caller's rights. Returns warnings.
+pub(super) async fn create(ctx: &RequestContext, action: &Action, files: &[FileChange]) -> Result<Vec<String>> {
     ctx.require(Permission::ActionCreate, Target::in_pack("action", &action.pack, &action.name))?;
     pools::require_use(ctx, action.pool.as_deref())?;
     refuse_duplicate::<Action>(ctx, action.id, &action.reference, &action.uid).await?;
     require_files(ctx, action, files).await?;
     SavedContent::from_action(action).record_author(ctx.services(), &ctx.identity.user).await?;
+    let warnings = references::inherited(ctx, action).await?;
     let mut batch = Batch::new();
     batch.insert(action);
     changes::commit(ctx, &action.pack, files, batch).await?;
     ctx.publish_change::<Action>(action.id);
     announce_files(ctx, action, files).await?;
     tracing::info!(action = action.reference, user = ctx.identity.user, "action created");
-    Ok(())
+    Ok(warnings)
 }
 
 /// Like [`create`], in place of an action that the caller may modify.
@@ -133,7 +134,7 @@ pub(super) async fn replace(
     old: &Versioned<Action>,
     action: Action,
     files: &[FileChange],
-) -> Result<Versioned<Action>> {
+) -> Result<(Versioned<Action>, Vec<String>)> {
     // The route's permission covers the stored action; its new name needs the permission as well.
     ctx.require(Permission::ActionModify, Target::in_pack("action", &action.pack, &action.name))?;
     pools::require_use(ctx, action.pool.as_deref().filter(|_| action.pool != old.pool))?;
@@ -149,12 +150,20 @@ pub(super) async fn replace(
     let mut action = Versioned { rev: old.rev, doc: action };
     let mut batch = Batch::new();
     batch.update(&action);
+    let (mut warnings, former_name) = if action.reference == old.reference {
+        (references::broken_rules(ctx, &action).await?, None)
+    } else {
+        (references::inherited(ctx, &action).await?, Some(FormerName::release(ctx, &old.reference, &mut batch).await?))
+    };
     changes::commit(ctx, &action.pack, files, batch).await?;
     action.rev += 1;
     ctx.publish_change::<Action>(action.id);
+    if let Some(name) = former_name {
+        warnings.extend(name.finish(ctx).await?);
+    }
     announce_files(ctx, &action, files).await?;
     tracing::info!(action = action.reference, user = ctx.identity.user, "action changed");
-    Ok(action)
+    Ok((action, warnings))
 }
 
 impl Handler for CreateAction {
@@ -162,9 +171,9 @@ impl Handler for CreateAction {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Action>> {
         let (action, files) = parse(&ctx, Self::body(&ctx)?, "default").await?;
-        create(&ctx, &action, &files).await?;
-        let response = Response::created(&action)?;
-        Ok(with_warnings(response, &ctx, FileKind::Action, &action.pack).await)
+        let mut warnings = create(&ctx, &action, &files).await?;
+        warnings.extend(findings(&ctx, FileKind::Action, &action.pack).await);
+        Ok(with_findings(Response::created(&action)?, warnings))
     }
 }
 
@@ -175,8 +184,7 @@ impl Handler for UpdateAction {
         let old = ctx.check_preconditions(ctx.by_ref::<Action>().await?)?;
         refuse_system_pack(&old.pack)?;
         let (action, files) = parse(&ctx, Self::body(&ctx)?, &old.pack).await?;
-        let action = replace(&ctx, &old, action, &files).await?;
-        let mut warnings = if action.reference == old.reference { Vec::new() } else { end_waiting(&ctx, &old).await? };
+        let (action, mut warnings) = replace(&ctx, &old, action, &files).await?;
         warnings.extend(findings(&ctx, FileKind::Action, &action.pack).await);
         Ok(with_findings(Response::versioned(&action.doc, &action)?, warnings))
     }
@@ -195,19 +203,12 @@ impl Handler for DeleteAction {
         };
         let mut batch = Batch::new();
         batch.delete::<Action>(action.id, ctx.expected(&action));
+        let former_name = FormerName::release(&ctx, &action.reference, &mut batch).await?;
         former_secrets::keep::<Action>(ctx.services(), action.id).await?;
         content::registration::former_actions::keep_for_masking(ctx.services(), &action).await?;
         changes::commit(&ctx, &action.pack, &files, batch).await?;
         ctx.publish_change::<Action>(action.id);
         tracing::info!(action = action.reference, user = ctx.identity.user, "action deleted");
-        Ok(with_findings(Response::no_content(), end_waiting(&ctx, &action).await?))
+        Ok(with_findings(Response::no_content(), former_name.finish(&ctx).await?))
     }
-}
-
-/// Fails the waiting executions of an action that is gone, and returns a warning that names its unfinished ones.
-async fn end_waiting(ctx: &RequestContext, action: &Action) -> Result<Vec<String>> {
-    let removal = Removal::DeletedAction(&action.reference);
-    let warning = removal.warning(ctx.services()).await?;
-    removal.end_waiting(ctx.services()).await?;
-    Ok(Vec::from_iter(warning))
 }

@@ -4,6 +4,7 @@ mod change;
 mod choices;
 mod clone;
 mod ownership;
+mod references;
 mod scripts;
 
 use api::Raw;

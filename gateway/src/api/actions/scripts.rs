@@ -15,6 +15,7 @@ use model::{Action, AuditEvent, Id};
 
 use super::change;
 use super::ownership::Ownership;
+use crate::api::definition_warnings::with_findings;
 use crate::api::packs::changes::FileChange;
 use crate::api::packs::{files, update};
 use crate::api::refuse_system_pack;
@@ -54,8 +55,8 @@ impl Handler for CreateScriptAction {
         ctx.audit.set_resource(&format!("{}.{}", body.pack, body.name));
         ctx.require(Permission::ActionCreate, target(&body))?;
         let Prepared { action, changes, version } = prepare(&ctx, body, &[]).await?;
-        Box::pin(change::create(&ctx, &action, &changes)).await?;
-        Ok(Response::created(&action)?.header(ETAG, &format!("\"{version}\"")))
+        let warnings = Box::pin(change::create(&ctx, &action, &changes)).await?;
+        Ok(with_findings(Response::created(&action)?, warnings).header(ETAG, &format!("\"{version}\"")))
     }
 }
 
@@ -91,8 +92,9 @@ impl Handler for UpdateScriptAction {
         let mut unused = Ownership::read(&ctx, &old.pack).await?.removals(&old).await;
         unused.retain(|file| own.contains(&file.path) && changes.iter().all(|change| change.path != file.path));
         changes.extend(unused);
-        let action = Box::pin(change::replace(&ctx, &old, Action { enabled: old.enabled, ..action }, &changes)).await?;
-        Ok(Response::json(&action.doc)?.header(ETAG, &format!("\"{version}\"")))
+        let (action, warnings) =
+            Box::pin(change::replace(&ctx, &old, Action { enabled: old.enabled, ..action }, &changes)).await?;
+        Ok(with_findings(Response::json(&action.doc)?, warnings).header(ETAG, &format!("\"{version}\"")))
     }
 }
 

@@ -105,7 +105,7 @@ pub fn definition_warnings<'a>(
     Box::pin(async move { Summary::new(pack, check_part(services, pack, part).await).into_lines() })
 }
 
-fn known_runners(services: &Services) -> Result<Known> {
+pub(super) fn known_runners(services: &Services) -> Result<Known> {
     Ok(Known { runners: known::runners(&services.settings.runner_types)?, is_installation: true, ..Known::default() })
 }
 

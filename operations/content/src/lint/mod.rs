@@ -7,6 +7,7 @@
 mod access;
 mod actions;
 mod aliases;
+mod callers;
 mod calls;
 mod choices;
 pub(crate) mod code;
@@ -42,6 +43,7 @@ use model::schema::ChoiceSource;
 use model::{PackBehavior, Teams, Timestamp};
 
 use self::access::Reader;
+pub use self::callers::caller_warnings;
 pub(crate) use self::criteria::SEARCH_CONDITIONS;
 use self::findings::{Findings, Place};
 pub use self::installed::{Summary, definition_warnings, edit_warnings, install_findings, registration_warnings};

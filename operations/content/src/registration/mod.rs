@@ -1,5 +1,6 @@
 //! Registration: the resources in the store follow the files of packs.
 
+pub mod action_shares;
 pub mod bootstrap;
 pub(crate) mod config_sync;
 pub mod former_actions;

@@ -14,7 +14,7 @@ use super::pack_registration::{PackRegistration, resource_name};
 use super::pack_resource::{PackResource, ResourceKey};
 use super::request::RegisterOptions;
 use super::switches;
-use super::{former_actions, renamed_routes, resource_origins};
+use super::{action_shares, former_actions, renamed_routes, resource_origins};
 use crate::kind::Kind;
 use crate::pack_dir::SYSTEM_PACKS;
 
@@ -219,8 +219,7 @@ impl RegistrationPlan {
         let dropped: HashSet<Id> = self.dropped.iter().map(PackResource::id).collect();
         for (key, stored) in &self.stored {
             let PackResource::Rule(old) = stored else { continue };
-            let new =
-                self.defined.get(key).filter(|new| run.includes(new.file()) && !self.problems.contains_key(new.file()));
+            let new = self.defined.get(key).filter(|new| self.registers(run, new));
             let change = match new {
                 Some(PackResource::Rule(new)) => change_of(old, new, self.kept_states.get(key).copied()),
                 _ => dropped.contains(&old.rule.id).then_some(RuleChange::Removed),
@@ -302,7 +301,10 @@ impl RegistrationPlan {
             if !rules.is_empty() {
                 self.warnings.push(format!("Action {reference} is removed, but rules still use it: {rules}"));
             }
-            if resource.kind() == PackResourceKind::Action {
+            if let PackResource::Action(action) = &resource {
+                self.warnings.extend(self.warn_of_policies(run, action));
+                let shares = action_shares::find(run.services, reference).await?;
+                self.warnings.extend(action_shares::warning(reference, &shares));
                 self.warnings.extend(Removal::DroppedAction(reference).warning(run.services).await?);
             }
             self.warnings.extend(self.warn_of_successor(&resource));
@@ -323,6 +325,38 @@ impl RegistrationPlan {
         Ok(())
     }
 
+    /// Returns `true` if the registration stores this definition.
+    fn registers(&self, run: &PackRegistration<'_>, new: &PackResource) -> bool {
+        run.includes(new.file()) && !self.problems.contains_key(new.file())
+    }
+
+    /// Returns `true` if the registration neither replaces nor removes a stored resource of its pack.
+    fn leaves(&self, run: &PackRegistration<'_>, key: &ResourceKey) -> bool {
+        !(self.defined.get(key).is_some_and(|new| self.registers(run, new))
+            || self.stored.get(key).is_some_and(|old| self.is_dropped(run, old)))
+    }
+
+    /// Returns a warning if policies still name a dropped action after the registration.
+    fn warn_of_policies(&self, run: &PackRegistration<'_>, action: &Action) -> Option<String> {
+        let left = self.former_policies.iter().filter(|policy| {
+            policy.pack != self.pack || self.leaves(run, &(PackResourceKind::Policy, policy.name.clone()))
+        });
+        let registered = self.defined.values().filter_map(|new| match new {
+            PackResource::Policy(policy) if self.registers(run, new) => Some(&**policy),
+            _ => None,
+        });
+        let old = &action.reference;
+        let policies = left.chain(registered).filter(|policy| policy.resource_ref == *old);
+        let policies = Vec::from_iter(policies.map(|policy| policy.reference.as_str())).join(", ");
+        (!policies.is_empty()).then(|| match self.new_name(action) {
+            Some(new) => format!(
+                "Action {new} replaces {old}, but runs without these policies until you change their \
+                 resource_ref: {policies}"
+            ),
+            None => format!("Action {old} is removed, but policies still refer to it: {policies}"),
+        })
+    }
+
     /// Returns the refs of the rules that use an action or a trigger type after the registration.
     async fn remaining_rules(&self, run: &PackRegistration<'_>, used: &PackResource) -> Result<Vec<String>> {
         let (store, reference) = (&run.services.store, used.reference());
@@ -336,19 +370,13 @@ impl RegistrationPlan {
             }
             _ => return Ok(Vec::new()),
         }
-        let is_registered = |new: &PackResource| run.includes(new.file()) && !self.problems.contains_key(new.file());
-        rules.retain(|rule| {
-            let key = (PackResourceKind::Rule, rule.name.clone());
-            let is_replaced = self.defined.get(&key).is_some_and(is_registered);
-            rule.pack != self.pack
-                || !(is_replaced || self.stored.get(&key).is_some_and(|old| self.is_dropped(run, old)))
-        });
+        rules.retain(|rule| rule.pack != self.pack || self.leaves(run, &(PackResourceKind::Rule, rule.name.clone())));
         let uses = |new: &&PackResource| match (new, used) {
             (PackResource::Rule(input), PackResource::Action(_)) => input.rule.action.reference == reference,
             (PackResource::Rule(input), _) => input.trigger_type == reference,
             _ => false,
         };
-        let own = self.defined.values().filter(uses).filter(|new| is_registered(new));
+        let own = self.defined.values().filter(uses).filter(|new| self.registers(run, new));
         Ok(rules.into_iter().map(|rule| rule.doc.reference).chain(own.map(|new| new.reference().to_owned())).collect())
     }
 

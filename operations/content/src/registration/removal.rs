@@ -13,7 +13,7 @@ use store::Query;
 use super::pack_resource::PackResource;
 use super::registration_plan::RegistrationPlan;
 use super::unregister::{delete_all, remove, remove_rule};
-use super::{former_actions, renamed_routes};
+use super::{action_shares, former_actions, renamed_routes};
 
 /// Removes the dropped resources whose unique keys, such as the URL of a webhook, their successors may need. Revokes an
 /// unfinished removal of the pack.
@@ -39,6 +39,7 @@ pub async fn after(services: &Services, plan: &RegistrationPlan, revision: Optio
         match resource {
             PackResource::Action(action) => {
                 former_actions::keep(services, action, revision, plan.new_name(action), &plan.former_policies).await?;
+                action_shares::delete(services, &action.reference).await?;
                 remove::<Action>(services, action.id).await?;
             }
             PackResource::Trigger(trigger_type) => {

@@ -11,8 +11,7 @@ use model::{
 };
 use store::{Condition, Query, StoreExt};
 
-use super::former_actions;
-use super::resource_origins;
+use super::{action_shares, former_actions, resource_origins};
 use crate::pack_dir::SYSTEM_PACKS;
 
 /// Deletes the resources of packs. Fails for system packs; a pack that doesn't exist has no resources.
@@ -54,6 +53,7 @@ pub(crate) async fn delete_resources(services: &Services, pack: &str) -> Result<
     delete_all::<ActionAlias>(services, &of_pack).await?;
     for action in services.store.find_all::<Action>(&of_pack).await? {
         former_actions::keep(services, &action, revision, None, &policies).await?;
+        action_shares::delete(services, &action.reference).await?;
         remove::<Action>(services, action.id).await?;
     }
     former_actions::keep_for_cleanup(services, pack, &policies).await?;
