@@ -210,6 +210,7 @@ it("says that all is well with a single node", async () => {
   await page.getByText("The cluster is healthy.").first().waitFor();
   await page.getByRole("region", { name: "Nodes" }).getByText("Ready (leader)").waitFor();
   await page.getByRole("region", { name: "Duties" }).getByText("Timers").waitFor();
+  expect(await page.getByRole("region", { name: "Redundancy" }).count()).toBe(0);
   await checkAccessibility(page);
   await picture(page, "cluster");
   expect(faults).toEqual([]);

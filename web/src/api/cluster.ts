@@ -53,6 +53,16 @@ export async function listNodes(status: ClusterStatus, signal?: AbortSignal): Pr
   );
 }
 
+/** Whether the cluster can lose another machine. */
+export type Redundancy = api.Redundancy;
+
+export const REDUNDANCY_KEY = ["cluster redundancy"];
+
+/** Returns null if a node of an earlier release answers. */
+export function getRedundancy(signal?: AbortSignal): Promise<Redundancy | null> {
+  return orMissing(request("GET /api/v1/cluster/redundancy", { signal }));
+}
+
 /** Executions that haven't completed. */
 export type Work = api.ClusterWork;
 

@@ -1,18 +1,21 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { type ClusterStatus, lacksMajority } from "../api/cluster.ts";
+import { ApiError } from "../api/request.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { HealthSummary } from "./HealthSummary.tsx";
 import { Nodes } from "./Nodes.tsx";
 import { Pools } from "./Pools.tsx";
 import { groupQuery, useWork } from "./queries.ts";
+import { Redundancy } from "./Redundancy.tsx";
 import { WorkCounts } from "./WorkCounts.tsx";
 import "./cluster.css";
 
-/** Whether all is well, and what helps if it isn't; then the nodes, pools, work and duties. */
+/** Whether all is well, and what helps if it isn't; then the nodes, redundancy, pools, work and duties. */
 export function ClusterPage(): ReactNode {
   const group = useQuery(groupQuery);
   const work = useWork();
+  if (group.error instanceof ApiError && group.error.status === 403) return <Failure error={group.error} />;
   const { status, nodes } = group.data ?? {};
   // Without a majority, nobody knows which nodes run.
   const isCurrent = status !== undefined && !lacksMajority(status);
@@ -27,6 +30,7 @@ export function ClusterPage(): ReactNode {
         <Failure error={group.error} retry={group.refetch} asOf={group.dataUpdatedAt || undefined} />
       )}
       {nodes && isCurrent && <Nodes nodes={nodes} assignments={status} />}
+      <Redundancy />
       {isCurrent && <Pools />}
       {work.data && (
         <section aria-label="Workload">

@@ -3,7 +3,7 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { useNow } from "../time/clock.ts";
 import { diagnose } from "./diagnose.ts";
-import { groupQuery, ownHealthQuery, useLivePools, useWork } from "./queries.ts";
+import { groupQuery, ownHealthQuery, redundancyQuery, useLivePools, useWork } from "./queries.ts";
 
 /** Says that the cluster is healthy, or lists its problems with what helps. */
 export function HealthSummary(): ReactNode {
@@ -11,13 +11,23 @@ export function HealthSummary(): ReactNode {
   const work = useWork();
   const pools = useLivePools();
   const health = useQuery(ownHealthQuery);
+  const redundancy = useQuery(redundancyQuery);
   const now = useNow(true);
   const { status, nodes } = group.data ?? {};
   const problems = diagnose(
-    { health: health.data, isUnreachable: health.isError, status, nodes, work: work.data, pools: pools.data },
+    {
+      health: health.data,
+      isUnreachable: health.isError,
+      status,
+      nodes,
+      work: work.data,
+      pools: pools.data,
+      redundancy: redundancy.data,
+    },
     now,
   );
-  const isKnown = group.isSuccess && health.isSuccess && !work.isLoading && !pools.isLoading;
+  const isKnown =
+    group.isSuccess && health.isSuccess && !work.isLoading && !pools.isLoading && !redundancy.isLoading;
   if (problems.length === 0) return isKnown && <p className="all-well">The cluster is healthy.</p>;
   return (
     <ul className="problems" aria-label="Problems">

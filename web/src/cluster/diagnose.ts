@@ -1,4 +1,10 @@
-import { type ClusterNode, type ClusterStatus, lacksMajority, type Work } from "../api/cluster.ts";
+import {
+  type ClusterNode,
+  type ClusterStatus,
+  lacksMajority,
+  type Redundancy,
+  type Work,
+} from "../api/cluster.ts";
 import type { Health } from "../api/health.ts";
 import { isStalled, type Pool } from "../api/pools.ts";
 import { duration } from "../time/format.ts";
@@ -23,6 +29,7 @@ export interface Findings {
   nodes: ClusterNode[] | undefined;
   work: Work | null | undefined;
   pools?: Pool[];
+  redundancy?: Redundancy | null;
 }
 
 /** Most log entries that a healthy node lacks. */
@@ -64,7 +71,7 @@ const UNREACHABLE: Problem = {
 
 /** Returns everything that is wrong, what matters most first. */
 export function diagnose(
-  { health, isUnreachable, status, nodes = [], work, pools = [] }: Findings,
+  { health, isUnreachable, status, nodes = [], work, pools = [], redundancy }: Findings,
   now: number,
 ): Problem[] {
   if (isUnreachable) return [UNREACHABLE];
@@ -78,6 +85,7 @@ export function diagnose(
     ...missingDependencies(health?.dependencies ?? [], status?.node, nodes),
     ...(status ? groupProblems(status) : []),
     ...nodes.flatMap(node => nodeProblems(node, now)),
+    ...(redundancy ? redundancyProblems(redundancy) : []),
     ...cordonProblems(nodes),
     ...(stalled.length > 0 ? stalled.map(stalledPool) : workProblems(work, now)),
   ];
@@ -163,6 +171,24 @@ function nodeProblems(node: ClusterNode, now: number): Problem[] {
     });
   }
   return problems;
+}
+
+function redundancyProblems({ state, summary, components }: Redundancy): Problem[] {
+  const damaged = components.filter(
+    one => one.state === "lost" || one.members.some(({ problem }) => problem),
+  );
+  if (damaged.length === 0) return [];
+  const names = damaged.map(({ title, members }) => {
+    const unhealthy = members.filter(({ problem }) => problem).map(({ name }) => name);
+    return unhealthy.length > 0 ? `${title} (${unhealthy.join(", ")})` : title;
+  });
+  return [
+    {
+      title: state === "lost" ? summary : "Some members are unhealthy",
+      help: `Affected: ${names.join(", ")}. The Cluster page lists the next steps under Redundancy.`,
+      isWarning: true,
+    },
+  ];
 }
 
 function cordonProblems(nodes: ClusterNode[]): Problem[] {

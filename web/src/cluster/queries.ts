@@ -1,5 +1,12 @@
 import { queryOptions, useQuery } from "@tanstack/react-query";
-import { getClusterStatus, getWork, listNodes, STATUS_KEY } from "../api/cluster.ts";
+import {
+  getClusterStatus,
+  getRedundancy,
+  getWork,
+  listNodes,
+  REDUNDANCY_KEY,
+  STATUS_KEY,
+} from "../api/cluster.ts";
 import { every } from "../api/every.ts";
 import { readHealth } from "../api/health.ts";
 import { useCan } from "../permissions.ts";
@@ -15,6 +22,12 @@ export const groupQuery = queryOptions({
     client.setQueryData(STATUS_KEY, status);
     return { status, nodes: await listNodes(status, signal) };
   },
+  refetchInterval: INTERVAL,
+});
+
+export const redundancyQuery = queryOptions({
+  queryKey: REDUNDANCY_KEY,
+  queryFn: ({ signal }) => getRedundancy(signal),
   refetchInterval: INTERVAL,
 });
 

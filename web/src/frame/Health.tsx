@@ -1,7 +1,13 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import { getClusterStatus, lacksMajority, STATUS_KEY } from "../api/cluster.ts";
+import {
+  getClusterStatus,
+  getRedundancy,
+  lacksMajority,
+  REDUNDANCY_KEY,
+  STATUS_KEY,
+} from "../api/cluster.ts";
 import { every } from "../api/every.ts";
 import { readHealth } from "../api/health.ts";
 import { isStalled } from "../api/pools.ts";
@@ -30,6 +36,12 @@ export function Health(): ReactNode {
     queryFn: ({ signal }) => getClusterStatus(signal),
     refetchInterval: every(CHECK_INTERVAL),
   });
+  const { data: redundancy } = useQuery({
+    queryKey: REDUNDANCY_KEY,
+    queryFn: ({ signal }) => getRedundancy(signal),
+    refetchInterval: every(CHECK_INTERVAL),
+    enabled: (status?.members.length ?? 0) > 1,
+  });
   const down = status?.members.find(
     ({ name }) => !status.sessions.some(one => one.node === name && !one.suspended),
   );
@@ -44,6 +56,7 @@ export function Health(): ReactNode {
     const draining = status?.sessions.find(session => session.draining);
     if (draining) return ["waiting", `${draining.node} is in maintenance`];
     if (stalled) return ["failed", `Pool ${stalled.name} has no runners`];
+    if (redundancy?.state === "lost") return ["waiting", "Redundancy lost"];
     return ["done", "Healthy"];
   };
   const [group, word] = describe();

@@ -39,6 +39,9 @@ it("says that a node is down", async () => {
   await endNode("n2", "SIGKILL");
   await says("n2 is down", "a-node");
   await page.getByRole("status").getByText("n2 is down").waitFor();
+  await says("The cluster can't lose another machine.", "redundancy");
+  await page.getByRole("row", { name: /Voting nodes.*Lost.*n2 is unavailable.*Start Squall/ }).waitFor();
+  await page.getByRole("row", { name: /PostgreSQL.*Unknown/ }).waitFor();
 });
 
 it("says that a majority is down", async () => {
