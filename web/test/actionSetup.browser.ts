@@ -208,13 +208,16 @@ it("requires approval of scheduled runs too, and says so", async () => {
   await expectInvalid(field("Expires after"), /duration/);
   await checkAccessibility(page);
   await picture(page, "setup-approval");
-  await field("Approvers").fill("st2admin");
   await field("Expires after").fill("2h");
   await button("Require approval").click();
+  await page.getByText("Approval is now required.").waitFor();
+  await page.getByText("No user named smaa").waitFor();
+  await open("Approval required");
   await button("Edit").click();
   expect(await field("Expires after").inputValue()).toBe("2h");
   await field("Approvers").clear();
   await button("Save").click();
+  await dialog().getByText("already waiting keep their approvers").waitFor();
   await dialog().getByText("Needs approval by anyone, except the requester").waitFor();
   expect(exportValidPack(api, "ops")["policies/purge_approval.yaml"]).toContain("ttl: 120");
 

@@ -149,6 +149,32 @@ it("refuses a name that is taken, and shows the files for a pack from git", asyn
   await review("git");
 });
 
+it("keeps a script's defaults and order, and warns of an edit that breaks a schedule", async () => {
+  await button("Discard changes").click();
+  await button("Discard").click();
+  await field("Title").fill("Backup");
+  await field("Script").fill(`echo "$SITE \${DAYS:-7} $AREA"`);
+  for (const name of ["SITE", "DAYS", "AREA"]) await button(`Add $${name}`).click();
+  await button("Save").click();
+  await page.waitForURL("**/actions/scripts.backup");
+  const labels = page.locator("label", { hasText: /^(Site|Days|Area)/ });
+  await expect.poll(async () => (await labels.allInnerTexts()).join()).toMatch(/Site.*Days.*Area/s);
+  await call(api, "POST", "/rules", {
+    pack: "scripts",
+    name: "daily",
+    enabled: true,
+    trigger: { type: "core.st2.IntervalTimer", parameters: { unit: "days", delta: 1 } },
+    action: { ref: "scripts.backup", parameters: { site: "a", area: "b" } },
+  });
+  await page.getByRole("link", { name: "Edit", exact: true }).click();
+  expect(await field("Default").nth(1).inputValue()).toBe("7");
+  await page.getByRole("group", { name: "Parameter 1" }).getByLabel("Name", { exact: true }).fill("shop");
+  await button("Save").click();
+  await page.waitForURL("**/actions/scripts.backup");
+  await labels.first().waitFor();
+  await region("Findings").getByText("The rule scripts.daily can't run scripts.backup").waitFor();
+});
+
 it("lets a maintainer create only the team's pack", async () => {
   await page.context().close();
   ({ page, faults } = await visit(browser, "/actions", { baseURL: pages.base }));

@@ -13,7 +13,7 @@ import {
   type Route,
   type Target,
 } from "./routes.ts";
-import { reportWarnings } from "./warnings.ts";
+import { reportWarnings, warningsIn } from "./warnings.ts";
 
 /** A request that failed: the server's text, or that no server answered. */
 export class ApiError extends Error {
@@ -94,8 +94,8 @@ async function fetchResponse(route: string, options: AnyOptions): Promise<Respon
     throw new ApiError(0, "The server isn't responding.");
   }
   if (response.ok) {
-    const warnings = response.headers.get("X-Squall-Warnings");
-    if (warnings || method === "PUT") reportWarnings(parseJson(warnings ?? "[]"));
+    const warnings = warningsIn(response.headers);
+    if (warnings.length > 0 || method === "PUT") reportWarnings(warnings);
     return response;
   }
   const error = errorOf(response, await response.text());

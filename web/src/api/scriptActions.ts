@@ -1,6 +1,7 @@
 import type * as api from "./generated.ts";
 import { createPack } from "./packs.ts";
 import { ApiError, request, send } from "./request.ts";
+import { warningsIn } from "./warnings.ts";
 
 export type ScriptAction = api.ScriptAction;
 export type ScriptPreview = api.ScriptPreview;
@@ -10,6 +11,17 @@ export interface SavedScript {
   /** Names the state of its files, for `If-Match`. */
   version: string | null;
 }
+
+interface SaveResult {
+  version: string | null;
+  /** About the rules and policies that refer to the action. */
+  warnings: string[];
+}
+
+const resultOf = ({ headers }: { headers: Headers }): SaveResult => ({
+  version: headers.get("ETag"),
+  warnings: warningsIn(headers),
+});
 
 const NEW_PACK_EDITION = 2;
 
@@ -22,9 +34,9 @@ export async function getScript(ref: string, signal?: AbortSignal): Promise<Save
   return { action: body, version: headers.get("ETag") };
 }
 
-/** Creates an action, and its pack if that is missing. Returns the version. */
-export async function createScript(body: ScriptAction): Promise<string | null> {
-  const create = async () => (await send("POST /api/v1/actions/scripts", { body })).headers.get("ETag");
+/** Creates an action, and its pack if that is missing. */
+export async function createScript(body: ScriptAction): Promise<SaveResult> {
+  const create = async () => resultOf(await send("POST /api/v1/actions/scripts", { body }));
   try {
     return await create();
   } catch (error) {
@@ -37,9 +49,9 @@ export async function createScript(body: ScriptAction): Promise<string | null> {
   return create();
 }
 
-/** Replaces an action if its files are still those that were read. Returns the new version. */
-export async function updateScript(body: ScriptAction, version: string | null): Promise<string | null> {
+/** Replaces an action if its files are still those that were read. */
+export async function updateScript(body: ScriptAction, version: string | null): Promise<SaveResult> {
   const headers: Record<string, string> = version ? { "If-Match": version } : {};
   const path = { ref: `${body.pack}.${body.name}` };
-  return (await send("PUT /api/v1/actions/{ref}/script", { path, body, headers })).headers.get("ETag");
+  return resultOf(await send("PUT /api/v1/actions/{ref}/script", { path, body, headers }));
 }

@@ -1,3 +1,5 @@
+import { parseJson } from "../ui/json.ts";
+
 let listener: ((warnings: string[]) => void) | null = null;
 
 /** Sets who shows what validation finds in saved resources. Returns the function that ends it. */
@@ -12,3 +14,5 @@ export function onWarnings(show: (warnings: string[]) => void): () => void {
 export function reportWarnings(warnings: string[]): void {
   listener?.(warnings);
 }
+
+export const warningsIn = (headers: Headers): string[] => parseJson(headers.get("X-Squall-Warnings") ?? "[]");

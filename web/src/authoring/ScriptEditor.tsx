@@ -69,6 +69,7 @@ export function ScriptEditor({ initial, packs, startsAtTrial = false }: Props): 
         name => !settingsOf(actionOf(typed.base)).includes(name),
       );
       reportWarnings([
+        ...(attempt.warnings ?? []),
         ...attempt.preview.warnings.map(warning => warning.message),
         ...added.map(name => `Make sure that ${name} is set in the configuration of the pack ${pack}.`),
       ]);

@@ -1,4 +1,6 @@
 import { expect, it } from "vitest";
+import local from "../../../runners/src/local_shell/local_shell_script.json" with { type: "json" };
+import remote from "../../../runners/src/remote/remote_shell_script.json" with { type: "json" };
 import { findInputs } from "./inputs.ts";
 
 const found = (...lines: string[]): string[] =>
@@ -20,4 +22,32 @@ it("finds the options and variables of a Python script", () => {
     "--dry-run dry_run boolean",
     "$REGION region string",
   ]);
+});
+
+it("takes a shell script's defaults, unless the shell computes them", () => {
+  expect(findInputs(`echo "\${1:-shop}" "\${DAYS:-7}" "\${OUT:-$HOME/out}"`)).toMatchObject([
+    { default: "shop" },
+    { name: "days", default: "7" },
+    { name: "out", default: undefined, required: false },
+  ]);
+});
+
+it("takes a Python script's defaults, help texts and choices", () => {
+  const script = `p.add_argument("--port", help="Port (TCP), or default=1", type=int, default=5432)
+    p.add_argument('--mode', choices=['a', 'b'],  # it's needed
+                   required=True)
+    p.add_argument("--wait", default=5 * 60)
+    os.getenv("REGION", "eu")`;
+  expect(findInputs(script)).toMatchObject([
+    { passed_as: "--port", type: "integer", default: "5432", description: "Port (TCP), or default=1" },
+    { choices: ["a", "b"], required: true },
+    { default: undefined, required: false },
+    { name: "region", default: "eu" },
+  ]);
+});
+
+it("suggests no name that a runner has taken", () => {
+  for (const name of Object.keys({ ...local.runner_parameters, ...remote.runner_parameters })) {
+    expect(findInputs(`p.add_argument("--${name}")`)[0]?.name).toBe(`target_${name}`);
+  }
 });

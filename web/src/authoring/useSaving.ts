@@ -33,6 +33,8 @@ export interface Attempt {
   /** With `uncommitted`, the pack comes from git, and its next deployment would undo a change. */
   outcome: "saved" | "invalid" | "uncommitted";
   preview: ScriptPreview;
+  /** The warnings of a save, beyond those of the preview. */
+  warnings?: string[];
 }
 
 /** Checks a draft while it is typed, and saves it. Errors show from the first attempt to save. */
@@ -56,11 +58,12 @@ export function useSaving({ draft, isNew, onSaved }: Options) {
       setTried(preview.errors.length > 0);
       if (preview.errors.length > 0) return { outcome: "invalid", preview };
       if (await isFromGit(action.pack)) return { outcome: "uncommitted", preview };
-      onSaved(sent.draft, await (isNew ? createScript(action) : updateScript(action, sent.version)));
+      const { version, warnings } = await (isNew ? createScript(action) : updateScript(action, sent.version));
+      onSaved(sent.draft, version);
       client.removeQueries({ queryKey: ["entry point", `${action.pack}.${action.name}`] });
       void client.invalidateQueries({ queryKey: ["overview"] });
       await reloadPack(client, action.pack);
-      return { outcome: "saved", preview };
+      return { outcome: "saved", preview, warnings };
     },
   });
   const isBusy = useRef(false);

@@ -47,7 +47,10 @@ function kindOf(name: string, schema: Schema): Kind {
   return LONG.test(name) || String(schema.default ?? "").includes("\n") ? "long text" : "text";
 }
 
-/** Returns the fields of a form in the order of their positions, required ones first. `own` are the action's own. */
+/**
+ * Returns the fields of a form in the order of their positions, required ones first. `own` are the action's own.
+ * Those of a script with `verbatim` parameters keep their declared order: its positions only number its arguments.
+ */
 export function fieldsOf(schemas: Schemas, own: string[]): Field[] {
   const fields = Object.entries(schemas)
     .filter(([, schema]) => !schema.immutable)
@@ -58,8 +61,12 @@ export function fieldsOf(schemas: Schemas, own: string[]): Field[] {
       isMain: schema.required === true || own.includes(name),
     }));
   const position = (field: Field): number => field.schema.position ?? Number.MAX_SAFE_INTEGER;
+  const declared = own.some(name => schemas[name]?.verbatim === true) ? own : [];
+  const rank = ({ name }: Field): number =>
+    declared.includes(name) ? declared.indexOf(name) : declared.length;
   return fields.sort(
     (a, b) =>
+      rank(a) - rank(b) ||
       Number(b.schema.required ?? false) - Number(a.schema.required ?? false) ||
       position(a) - position(b) ||
       a.name.localeCompare(b.name),

@@ -8,6 +8,8 @@ import { describePolicy } from "../../policies/describe.ts";
 import { blockingError } from "../../ui/blockingError.ts";
 import { Failure, Skeleton } from "../../ui/Notice.tsx";
 import { ApprovalForm } from "./ApprovalForm.tsx";
+import { useApproverWarnings } from "./Approvers.tsx";
+import { settingsOf } from "./approval.ts";
 import { FOR_EDITING, useApprovalPolicy, useSchedules } from "./queries.ts";
 import { RemoveDialog } from "./RemoveDialog.tsx";
 
@@ -21,7 +23,11 @@ export function ApprovalPanel({ action }: { action: Action }): ReactNode {
   if (query.isLoading) return <Skeleton />;
   const onSaved = (): void => {
     setEditing(false);
-    setStatus("Approval is now required.");
+    setStatus(
+      isEditing
+        ? "Saved. Runs that are already waiting keep their approvers. To use the new ones, cancel those runs and start them again."
+        : "Approval is now required.",
+    );
   };
   if (!policy && status) return <p role="status">{status}</p>;
   return (
@@ -81,6 +87,7 @@ function Existing({
   onRemoved: () => void;
 }): ReactNode {
   const [isRemoving, setRemoving] = useState(false);
+  const warnings = useApproverWarnings(policy.resource_ref, settingsOf(policy.parameters).users);
   const uid = uidOf("policy", policy.ref);
   const [canChange, canDelete] =
     usePermissions(["policy_modify", "policy_delete"].map(permission => ({ permission, uid }))) ?? [];
@@ -97,6 +104,11 @@ function Existing({
             ? describePolicy(policy)
             : "Disabled: runs start without approval. Edit and save it to enable it."}
         </p>
+        {warnings.length > 0 && (
+          <p className="callout" role="status">
+            {warnings.join(" ")}
+          </p>
+        )}
       </div>
       {canChange && (
         <button type="button" className="button" onClick={onEdit}>

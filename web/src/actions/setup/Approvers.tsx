@@ -19,27 +19,8 @@ interface Props {
 export function Approvers({ action, settings, onChange }: Props): ReactNode {
   const { isAdmin } = useSession().user;
   const hasRoles = useQuery(hasRolesQuery).data;
-  const users = useQuery({ ...usersQuery, enabled: isAdmin }).data;
   const roles = useQuery({ ...rolesQuery, enabled: isAdmin && hasRoles === true }).data;
-  const checks = [
-    { permission: "action_execute", uid: uidOf("action", action) },
-    { permission: "inquiry_respond" },
-  ];
-  const userWarnings = useQueries({
-    queries: namesIn(useSettled(settings.users)).map(name => ({
-      queryKey: ["approver warning", action, name],
-      queryFn: async () => {
-        const user = users?.find(user => user.name === name);
-        // Users of a directory are unknown until they first sign in, so this is no error.
-        if (!user) return `No user named ${name} is known yet. Check the spelling.`;
-        if (user.is_locked_out) return `${name} can't sign in.`;
-        const canDecide = (await checkUser(name, checks)).some(decision => decision.allowed);
-        return canDecide ? null : `${name} can't approve until you share this action with them.`;
-      },
-      enabled: Boolean(users),
-      gcTime: 0,
-    })),
-  }).flatMap(query => query.data ?? []);
+  const userWarnings = useApproverWarnings(action, useSettled(settings.users));
   const unknownRoles = namesIn(useSettled(settings.roles)).filter(
     name => !isMembership(name) && roles?.every(role => role.name !== name),
   );
@@ -67,6 +48,31 @@ export function Approvers({ action, settings, onChange }: Props): ReactNode {
       )}
     </>
   );
+}
+
+/** Tells an administrator which of these users, one on each line, couldn't approve. */
+export function useApproverWarnings(action: string, names: string): string[] {
+  const { isAdmin } = useSession().user;
+  const users = useQuery({ ...usersQuery, enabled: isAdmin }).data;
+  const checks = [
+    { permission: "action_execute", uid: uidOf("action", action) },
+    { permission: "inquiry_respond" },
+  ];
+  return useQueries({
+    queries: namesIn(names).map(name => ({
+      queryKey: ["approver warning", action, name],
+      queryFn: async () => {
+        const user = users?.find(user => user.name === name);
+        // Users of a directory are unknown until they first sign in, so this is no error.
+        if (!user) return `No user named ${name} is known yet. Check the spelling.`;
+        if (user.is_locked_out) return `${name} can't sign in.`;
+        const canDecide = (await checkUser(name, checks)).some(decision => decision.allowed);
+        return canDecide ? null : `${name} can't approve until you share this action with them.`;
+      },
+      enabled: Boolean(users),
+      gcTime: 0,
+    })),
+  }).flatMap(query => query.data ?? []);
 }
 
 interface NamesProps {

@@ -5,6 +5,7 @@ import { uidOf, usePermissions } from "../../permissions.ts";
 import { useSession } from "../../session.ts";
 import { Icon } from "../../ui/Icon.tsx";
 import type { SetupStep } from "../search.ts";
+import { useApprovalPolicy } from "./queries.ts";
 
 const route = getRouteApi("/actions/$ref");
 const SetupDialog = lazyRouteComponent(() => import("./SetupDialog.tsx"), "SetupDialog");
@@ -25,6 +26,7 @@ export function SetupButtons({ action, canRun }: { action: Action; canRun: boole
       { permission: "policy_create", uid: uidOf("policy", action.ref) },
       ...[action.ref, "default.new"].map(ref => ({ permission: "rule_create", uid: uidOf("rule", ref) })),
     ]) ?? [];
+  const needsApproval = useApprovalPolicy(action.ref).policy?.enabled;
   const isOffered = {
     schedule: canRun && canAddRule.includes(true) && !action.internal,
     approval: canAddPolicy,
@@ -36,7 +38,7 @@ export function SetupButtons({ action, canRun }: { action: Action; canRun: boole
     <>
       {BUTTONS.filter(([step]) => isOffered[step]).map(([step, icon, name]) => (
         <button key={step} type="button" className="button" onClick={() => show(step)}>
-          <Icon name={icon} /> {name}
+          <Icon name={icon} /> {step === "approval" && needsApproval ? "Approval required" : name}
         </button>
       ))}
       <Suspense>
