@@ -208,7 +208,7 @@ async fn changes_name_the_schedules_and_approvals_that_they_break() -> Result<()
         assert_eq!(warnings(&api, Method::PUT, path, &body).await?, expected.to_string());
     }
     let disabled = warnings(&api, Method::PUT, "/v1/users/ana/account", &json!({"enabled": false})).await?;
-    assert!(disabled.contains("ana is the only approver of ops.backup"), "{disabled}");
+    assert!(disabled.contains("Nobody can approve runs of ops.backup"), "{disabled}");
     Ok(())
 }
 
