@@ -18,15 +18,23 @@ use jepsen::run::{RunOptions, Schedule, run};
 use jepsen::test_cluster::{Backend, TestClusterOptions};
 use jepsen::workload::WorkloadKind;
 
+/// Runs all workloads but two: floods need few slots, and rollouts have a round of their own.
 async fn nothing_is_violated(test: &str, options: TestClusterOptions, nemeses: &[&[Nemesis]]) -> Result<()> {
+    let mut workloads = WorkloadKind::value_variants().to_vec();
+    workloads.retain(|kind| !matches!(kind, WorkloadKind::Floods | WorkloadKind::Rollouts));
+    run_round(test, options, workloads, nemeses).await
+}
+
+async fn run_round(
+    test: &str,
+    options: TestClusterOptions,
+    workloads: Vec<WorkloadKind>,
+    nemeses: &[&[Nemesis]],
+) -> Result<()> {
     let Some(mut installation) = Namespaces::start(options, None).await? else { return Ok(()) };
     let options = RunOptions {
         seed: seed(),
-        workloads: WorkloadKind::value_variants()
-            .iter()
-            .copied()
-            .filter(|kind| *kind != WorkloadKind::Floods)
-            .collect(),
+        workloads,
         schedule: Schedule::InOrder(nemeses.iter().map(|nemeses| nemeses.to_vec()).collect()),
         calm_time: Duration::from_secs(3),
         // Longer than a node's session, so that others take over.
@@ -93,4 +101,11 @@ async fn faults_of_servers() -> Result<()> {
 async fn faults_of_zookeeper() -> Result<()> {
     let options = TestClusterOptions { backend: Backend::ZooKeeper, ..TestClusterOptions::default() };
     nothing_is_violated("faults_of_zookeeper", options, &[&[Nemesis::Zookeeper, Nemesis::DiskAlarm]]).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rollouts_outlast_a_cold_start() -> Result<()> {
+    let workloads = vec![WorkloadKind::Rollouts, WorkloadKind::Timers];
+    let nemeses: [&[Nemesis]; 2] = [&[Nemesis::ColdStart], &[Nemesis::Kill]];
+    run_round("rollouts_outlast_a_cold_start", TestClusterOptions::default(), workloads, &nemeses).await
 }

@@ -10,6 +10,8 @@ use crate::stalls::Stall;
 pub const FAILOVER: Micros = 2_000_000;
 /// Time in which all nodes must be ready again after a fault was healed.
 const MAX_RECOVERY_TIME: Micros = 30_000_000;
+/// Time from a power failure of all hosts until those that return have run a webhook's workflow.
+const MAX_COLD_START_TIME: Micros = 120_000_000;
 /// Greatest lateness of the first due tick after a node was lost.
 const MAX_LATENESS: Micros = 2_000_000;
 /// Time in which a lost node's duties and sensors must be given to other nodes, with the half second that it may take to
@@ -35,6 +37,7 @@ pub fn check(faults: &[FaultRecord], records: &[Record], stalls: &[Stall], ignor
         let next = faults.get(number + 1).map(|next| next.began);
         if !ignore_times {
             violations.extend(free_permit(fault, next, records, stalls));
+            violations.extend(slow_cold_start(fault));
         }
         if fault.is_tolerated() && !ignore_times {
             violations.extend(failed_calls(fault, next, &samples, stalls));
@@ -51,6 +54,15 @@ fn violation(fault: &FaultRecord, guarantee: &str, summary: String, history: Vec
 
 fn line(fault: &FaultRecord) -> String {
     format!("{} begin of {}", fault.began, fault.fault)
+}
+
+/// A cold start is effective once its workflow has succeeded.
+fn slow_cold_start(fault: &FaultRecord) -> Option<Violation> {
+    let time = fault.effective - fault.began;
+    (matches!(fault.fault, Fault::ColdStart { .. }) && time > MAX_COLD_START_TIME).then(|| {
+        let summary = format!("the first workflow succeeded {} s into {}", time / 1_000_000, fault.fault);
+        violation(fault, "cold-starts-are-prompt", summary, vec![line(fault)])
+    })
 }
 
 /// Looks for calls that failed after the failover and before the next fault.
@@ -155,6 +167,15 @@ mod tests {
     use crate::installation::{Server, ServerFault};
 
     const SECOND: Micros = 1_000_000;
+
+    #[test]
+    fn cold_start_has_two_minutes() {
+        let violations = |seconds: Micros, ignore_times| {
+            let fault = FaultRecord::alone(Fault::ColdStart { missing: 0 }, 0, 200 * SECOND);
+            check(&[FaultRecord { effective: seconds * SECOND, ..fault }], &[], &[], ignore_times).len()
+        };
+        assert_eq!([violations(120, false), violations(121, false), violations(121, true)], [0, 1, 0]);
+    }
 
     fn fault(is_alone: bool) -> FaultRecord {
         FaultRecord {

@@ -11,6 +11,7 @@ pub mod oversized;
 pub mod packs;
 pub mod policies;
 pub mod registers;
+pub mod rollouts;
 pub mod rules;
 pub mod sensors;
 pub mod storms;
@@ -54,6 +55,7 @@ pub enum Record {
     Registers(registers::RegistersRecord),
     Sensors(sensors::SensorsRecord),
     Packs(packs::PacksRecord),
+    Rollouts(rollouts::RolloutsRecord),
     Leases(leases::LeasesRecord),
     Oversized(oversized::OversizedRecord),
     Floods(executions::RequestedExecutions),
@@ -71,6 +73,7 @@ impl Record {
             Self::Registers(_) => "registers",
             Self::Sensors(_) => "sensors",
             Self::Packs(_) => "packs",
+            Self::Rollouts(_) => "rollouts",
             Self::Leases(_) => "leases",
             Self::Oversized(_) => "oversized",
             Self::Floods(_) => "floods",
@@ -88,6 +91,7 @@ impl Record {
             Self::Registers(record) => registers::check(record),
             Self::Sensors(record) => sensors::check(record),
             Self::Packs(record) => packs::check(record),
+            Self::Rollouts(record) => rollouts::check(record),
             Self::Leases(record) => leases::check(record),
             Self::Oversized(record) => oversized::check(record),
             Self::Floods(record) => record.check(),
@@ -112,6 +116,7 @@ impl Record {
             Self::Registers(record) => registers::has_results(record),
             Self::Sensors(record) => !record.entries.is_empty() && !record.events.is_empty(),
             Self::Packs(record) => !record.nodes.is_empty(),
+            Self::Rollouts(record) => !record.tasks.is_empty() && record.deployments.version > Some(0),
             Self::Leases(record) => leases::has_results(record),
             Self::Floods(record) => !record.executions.is_empty() && !record.entries.is_empty(),
             Self::Oversized(record) => record.calls.iter().any(|call| call.outcome.ok().is_some()),
@@ -128,6 +133,7 @@ impl Record {
             Self::Storms(record) => record.sent.iter().map(Operation::sample).collect(),
             Self::Policies(record) => record.requested.samples(),
             Self::Workflows(record) => record.requested.samples(),
+            Self::Rollouts(record) => record.requested.samples(),
             Self::Registers(record) => record.calls.iter().map(Operation::sample).collect(),
             Self::Oversized(record) => record.calls.iter().map(Operation::sample).collect(),
             Self::Floods(record) => record.samples(),
@@ -162,6 +168,7 @@ mod tests {
             Record::Registers(registers::RegistersRecord::default()),
             Record::Sensors(sensors::SensorsRecord::default()),
             Record::Packs(packs::PacksRecord::default()),
+            Record::Rollouts(rollouts::RolloutsRecord::default()),
             Record::Leases(leases::LeasesRecord::default()),
         ];
         for record in empty {

@@ -71,7 +71,12 @@ pub fn standstills(run: &RunRecord, ledger_origin: Micros) -> Vec<Standstill> {
                 found.extend(gaps("the timers", times, run.ended).into_iter().filter(is_real));
             }
             Record::Floods(record) => found.extend(of_actions(&record.entries)),
-            Record::Storms(_) | Record::Registers(_) | Record::Packs(_) | Record::Leases(_) | Record::Oversized(_) => {}
+            Record::Storms(_)
+            | Record::Registers(_)
+            | Record::Packs(_)
+            | Record::Rollouts(_)
+            | Record::Leases(_)
+            | Record::Oversized(_) => {}
         }
     }
     found

@@ -71,7 +71,7 @@ pub fn check(record: &WorkflowsRecord) -> Vec<Violation> {
 
 /// Checks that each task ran again only if a fault had ended its attempt. A retry runs all items of a task again, so it is
 /// enough if one of them hadn't succeeded.
-fn tasks_succeed_once(tasks: &[TaskExecution]) -> Vec<Violation> {
+pub(super) fn tasks_succeed_once(tasks: &[TaskExecution]) -> Vec<Violation> {
     let mut executions: BTreeMap<(&str, &str), Vec<&TaskExecution>> = BTreeMap::new();
     for task in tasks {
         executions.entry((task.workflow.as_str(), task.task.as_str())).or_default().push(task);

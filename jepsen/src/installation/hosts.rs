@@ -170,6 +170,19 @@ impl Installation for Hosts {
         lab(&["off", &(node + 1).to_string()]).await.map(drop)
     }
 
+    /// The host of PostgreSQL stays on.
+    async fn black_out(&mut self) -> Result<()> {
+        self.is_off = [true; NODES];
+        try_join_all((1..=NODES).map(|host| async move { lab(&["off", &host.to_string()]).await })).await.map(drop)
+    }
+
+    async fn boot(&mut self, missing: Option<usize>) -> Result<()> {
+        let hosts = Vec::from_iter((0..NODES).filter(|node| Some(*node) != missing && self.is_off[*node]));
+        hosts.iter().for_each(|node| self.is_off[*node] = false);
+        let boots = hosts.into_iter().map(|node| async move { lab(&["on", &(node + 1).to_string()]).await });
+        try_join_all(boots).await.map(drop)
+    }
+
     async fn forget_group(&mut self, node: usize) -> Result<()> {
         let data = self.small_disk(node).context("the host has no data")?;
         tokio::fs::remove_dir_all(data.join("raft")).await.context("the node has no log")

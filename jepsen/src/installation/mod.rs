@@ -73,6 +73,12 @@ pub trait Installation: Send {
     /// Ends everything on the node's host at once.
     async fn power_off(&mut self, node: usize) -> Result<()>;
 
+    /// Ends all hosts at once, with their servers.
+    async fn black_out(&mut self) -> Result<()>;
+
+    /// Starts the nodes and servers of all hosts but a `missing` one, without waiting for the nodes.
+    async fn boot(&mut self, missing: Option<usize>) -> Result<()>;
+
     /// Deletes a stopped node's copy of the consensus group's log.
     async fn forget_group(&mut self, node: usize) -> Result<()>;
 

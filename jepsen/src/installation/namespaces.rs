@@ -140,6 +140,21 @@ impl Installation for Namespaces {
         Ok(())
     }
 
+    async fn black_out(&mut self) -> Result<()> {
+        block_in_place(|| {
+            (0..self.cluster.options.nodes).for_each(|node| self.cluster.kill(node));
+            self.cluster.kill_servers()
+        })
+    }
+
+    async fn boot(&mut self, missing: Option<usize>) -> Result<()> {
+        // As on real hosts, the nodes are up before their servers.
+        for node in (0..self.cluster.options.nodes).filter(|node| Some(*node) != missing) {
+            self.start(node).await?;
+        }
+        block_in_place(|| self.cluster.start_servers(missing))
+    }
+
     async fn forget_group(&mut self, node: usize) -> Result<()> {
         Ok(std::fs::remove_dir_all(self.cluster.nodes[node].dir.join("data/raft"))?)
     }

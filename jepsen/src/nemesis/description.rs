@@ -31,6 +31,7 @@ impl fmt::Display for Fault {
             Self::Kill { node } => write!(f, "the kill of {}", node_name(*node)),
             Self::Pause { nodes } => write!(f, "a pause of {}", node_names(nodes)),
             Self::PowerOff { nodes } => write!(f, "a power failure of {}", node_names(nodes)),
+            Self::ColdStart { missing } => write!(f, "a cold start without {}", node_name(*missing)),
             Self::Restart => f.write_str("a restart of all nodes in order"),
             Self::Rejoin { node } => write!(f, "the loss of {}'s log", node_name(*node)),
             Self::LoseHost { node } => write!(f, "the loss of {} with the leading servers", node_name(*node)),

@@ -5,6 +5,7 @@
 //! `description.rs`.
 
 mod alarm;
+mod cold_start;
 mod delay;
 mod description;
 mod disk;
@@ -41,6 +42,8 @@ pub enum Nemesis {
     PowerOff,
     /// All hosts lose their power at once.
     PowerOffAll,
+    /// All nodes and servers lose their power, and one host stays off. The brokers wait for it.
+    ColdStart,
     /// All nodes are restarted in order, one after the other; with another release, this is an upgrade.
     Restart,
     /// A node loses its copy of the consensus group's log, and joins as a new member.
@@ -106,6 +109,7 @@ pub enum Fault {
     Kill { node: usize },
     Pause { nodes: Vec<usize> },
     PowerOff { nodes: Vec<usize> },
+    ColdStart { missing: usize },
     Restart,
     Rejoin { node: usize },
     LoseHost { node: usize },
@@ -185,15 +189,18 @@ impl Nemesis {
 
     /// Returns `true` if a former release, with which an upgrade begins, may not withstand the fault.
     pub const fn needs_current_release(self) -> bool {
-        matches!(self, Self::Drain | Self::StrayNode | Self::LoseMajority | Self::MemoryAlarm | Self::DiskAlarm)
+        matches!(
+            self,
+            Self::ColdStart | Self::Drain | Self::StrayNode | Self::LoseMajority | Self::MemoryAlarm | Self::DiskAlarm
+        )
     }
 
     /// Returns the part that the fault breaks; `None` if there must be no other fault meanwhile: a restart and a drain wait
     /// for nodes, the loss of a log together with that of another node would lose entries that only these two had, and a
-    /// stray node rightly takes the store over from a group that can't write to it.
+    /// stray node rightly takes the store over from a group that can't write to it. A cold start breaks everything.
     pub const fn target(self) -> Option<Target> {
         match self {
-            Self::Restart | Self::Rejoin | Self::LoseHost | Self::Drain | Self::StrayNode => None,
+            Self::Restart | Self::Rejoin | Self::LoseHost | Self::Drain | Self::StrayNode | Self::ColdStart => None,
             Self::Kill | Self::Pause | Self::PauseAll | Self::PowerOff | Self::PowerOffAll | Self::LoseMajority => {
                 Some(Target::Process)
             }
@@ -235,6 +242,7 @@ impl Nemesis {
             Self::PauseAll => Fault::Pause { nodes: (0..nodes).collect() },
             Self::PowerOff => Fault::PowerOff { nodes: vec![victim] },
             Self::PowerOffAll => Fault::PowerOff { nodes: (0..nodes).collect() },
+            Self::ColdStart => Fault::ColdStart { missing: victim },
             Self::Restart => Fault::Restart,
             Self::Rejoin => Fault::Rejoin { node: victim },
             Self::LoseHost => Fault::LoseHost { node: victim },
@@ -284,7 +292,7 @@ impl Fault {
     pub fn hits_primary(&self, host: Option<usize>) -> bool {
         match self {
             Self::Server { server, .. } => *server == Server::Mongodb,
-            Self::LoseHost { .. } => true,
+            Self::LoseHost { .. } | Self::ColdStart { .. } => true,
             Self::PowerOff { nodes } => host.is_some_and(|host| nodes.contains(&host)),
             Self::Rejoin { node } | Self::Loss { node, .. } | Self::Delay { node, .. } => host == Some(*node),
             // Of three members, it needs one besides itself.
@@ -306,6 +314,7 @@ impl Fault {
                     installation.power_off(*node).await?;
                 }
             }
+            Self::ColdStart { missing } => cold_start::begin(installation, *missing).await?,
             Self::Restart => restart::restart_all(installation).await?,
             Self::Rejoin { node } => {
                 installation.power_off(*node).await?;
@@ -372,6 +381,7 @@ impl Fault {
                 }
                 installation.start(*node).await?;
             }
+            Self::ColdStart { .. } => installation.boot(None).await?,
             Self::Drain { node } => drain::end(installation, *node).await?,
             Self::StrayNode => installation.until_stray_node_is_refused().await?,
             Self::Alarm { alarm } => alarm.clear(installation).await?,

@@ -8,6 +8,7 @@ mod balancer;
 mod clock;
 mod cluster;
 mod network;
+mod power;
 mod small_disk;
 mod standbys;
 

@@ -11,6 +11,7 @@ mod packs;
 mod policies;
 mod registers;
 mod requests;
+mod rollouts;
 mod rules;
 mod running;
 mod sensors;
@@ -132,6 +133,8 @@ pub enum WorkloadKind {
     Sensors,
     /// Versions of a pack that are installed one after the other.
     Packs,
+    /// Workflows that wait, get a signal and clean up, while new versions of their pack are deployed.
+    Rollouts,
     /// The consensus group's state as each node reports it.
     Leases,
     /// Requests that would take far too much memory.
@@ -153,7 +156,8 @@ impl WorkloadKind {
             Self::Workflows => Arc::new(workflows::Workflows::new(shared)?),
             Self::Registers => Arc::new(registers::Registers::default()),
             Self::Sensors => Arc::new(sensors::Sensors::new(shared)?),
-            Self::Packs => Arc::new(packs::Packs::new(shared)?),
+            Self::Packs => Arc::new(packs::Packs::new(shared)),
+            Self::Rollouts => Arc::new(rollouts::Rollouts::new(shared)?),
             Self::Leases => Arc::new(leases::Leases::default()),
             Self::Oversized => Arc::new(oversized::Oversized::default()),
         };

@@ -130,7 +130,7 @@ impl Workload for Workflows {
     }
 }
 
-async fn tasks_of(context: &RunContext, workflow: &str) -> Result<Vec<TaskExecution>> {
+pub(super) async fn tasks_of(context: &RunContext, workflow: &str) -> Result<Vec<TaskExecution>> {
     let list = context.api.get(&format!("/v1/executions?parent={workflow}&limit=-1")).await?;
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let task = |execution: &Value| {

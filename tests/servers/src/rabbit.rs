@@ -136,6 +136,14 @@ impl Rabbit {
         self.process.start(&mut command, START, || Ok(completed_starts(&log) > before))
     }
 
+    /// Starts the brokers of a cluster at the same time. If all were down, they wait for each other.
+    pub fn start_together(brokers: &mut [Self]) -> Result<()> {
+        std::thread::scope(|scope| {
+            let starts: Vec<_> = brokers.iter_mut().map(|broker| scope.spawn(|| broker.start())).collect();
+            starts.into_iter().try_for_each(|start| start.join().unwrap_or_else(|_| bail!("a broker's start panicked")))
+        })
+    }
+
     /// Runs `rabbitmqctl` and returns its result.
     pub fn control(&self, arguments: &[&str]) -> Result<Output> {
         let mut command = Command::new(program("rabbitmqctl")?);
@@ -200,16 +208,8 @@ impl RabbitCluster {
         // Without this file, brokers that start at the same time would each create a different cookie.
         fs::write(dir.join(".erlang.cookie"), "squall-tests")?;
         fs::set_permissions(dir.join(".erlang.cookie"), fs::Permissions::from_mode(0o400))?;
-        std::thread::scope(|scope| {
-            let starts: Vec<_> = brokers
-                .iter_mut()
-                .map(|broker| {
-                    broker.peers.clone_from(&peers);
-                    scope.spawn(|| broker.start())
-                })
-                .collect();
-            starts.into_iter().try_for_each(|start| start.join().unwrap_or_else(|_| bail!("a broker's start panicked")))
-        })?;
+        brokers.iter_mut().for_each(|broker| broker.peers.clone_from(&peers));
+        Rabbit::start_together(&mut brokers)?;
         if let [first, _, ..] = &brokers[..] {
             wait_for("all brokers are in the cluster", START, || {
                 let status = first.ctl(&["cluster_status", "--formatter", "json"])?;
