@@ -26,7 +26,7 @@ SERVERS ?=
 ONLY ?=
 
 # The checks of jepsen/lab/checks that `make test-hosts` runs.
-CHECKS ?= single cluster failover recover grow operate servers
+CHECKS ?= single cluster coldstart failover recover grow operate servers
 
 # What `make bench` measures, such as `latency cluster-failover`; by default the main figures.
 PARTS ?=
@@ -159,7 +159,7 @@ jepsen-quick: ## Cause most kinds of fault once in a cluster that clients use, a
 	@scripts/deps.sh test
 	@SEED=$(SEED) scripts/jepsen.sh quick
 
-jepsen: ## Faults by chance for 50 minutes, with a backlog, each coordinator, and builds that must fail (FORMER=COMMIT to upgrade)
+jepsen: ## Faults by chance for 55 minutes, with a backlog, a cold start, each coordinator, and builds that must fail (FORMER=COMMIT to upgrade)
 	@scripts/deps.sh jepsen
 	@SEED=$(SEED) FORMER=$(FORMER) scripts/jepsen.sh full
 

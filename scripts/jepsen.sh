@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Runs the fault lab. SEED repeats a run.
 #
-# `jepsen.sh quick` runs the tests that cause each kind of fault once. `jepsen.sh full` (50 minutes) and
+# `jepsen.sh quick` runs the tests that cause each kind of fault once. `jepsen.sh full` (55 minutes) and
 # `jepsen.sh soak HOURS` use release builds, and write histories, reports and the table of results to target/jepsen. If
 # FORMER names a commit, their nodes begin with it and are upgraded. PREBUILT=1 uses the programs that are in
 # `current/` and `weakened/` of Cargo's target directory.
+#
+# `jepsen.sh full PART...` runs only some of healthy, backlog, cold-start, faults and prove.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/cargo.sh
@@ -13,19 +15,37 @@ current=$CARGO_TARGET_DIR/current
 weakened=$CARGO_TARGET_DIR/weakened
 former=$CARGO_TARGET_DIR/former
 options=(${SEED:+--seed "$SEED"} ${FORMER:+--former-bin-dir "$former"})
+rounds=(healthy backlog cold-start faults)
 
 lab() { "$current/squall-jepsen" "$@"; }
 
-# A round without faults, in which no alert may fire, one with a backlog, and the rounds with these options. All run even
-# if one fails.
-rounds() {
-    local status=0
-    lab run --healthy --minutes 2 || status=$?
+run_part() {
+    case $1 in
+    # No alert may fire.
+    healthy) lab run --healthy --minutes 2 ;;
     # Work waits for slots here by design, so times aren't judged.
-    lab run --slots 6 --ignore-times --minutes 5 ${SEED:+--seed $((SEED + 1000000))} \
-        --nemeses power-off,lose-majority,rabbitmq,postgresql-failover,lose-host || status=$?
-    lab run --coordinators raft,redis,zookeeper "${options[@]}" "$@" || status=$?
-    return $status
+    backlog)
+        lab run --slots 6 --ignore-times --minutes 5 ${SEED:+--seed $((SEED + 1000000))} \
+            --nemeses power-off,lose-majority,rabbitmq,postgresql-failover,lose-host
+        ;;
+    cold-start) lab run --nemeses cold-start --minutes 1 ${SEED:+--seed $((SEED + 2000000))} ;;
+    faults) lab run --coordinators raft,redis,zookeeper "${options[@]}" ;;
+    prove) lab prove --bin-dir "$weakened" ;;
+    esac
+}
+
+# Runs all of these parts, even if one fails.
+run_parts() {
+    local part failed=()
+    for part; do
+        run_part "$part" || failed+=("$part")
+    done
+    [ ${#failed[@]} = 0 ] || { echo "Failed parts: ${failed[*]}" >&2 && exit 1; }
+}
+
+usage() {
+    echo "usage: $0 quick | full [PART...] | soak HOURS (parts: ${rounds[*]} prove)" >&2
+    exit 2
 }
 
 # The lab uses copies of the programs, so that a build beside it doesn't change the nodes in the middle of a run.
@@ -66,17 +86,20 @@ quick)
     env ${SEED:+SQUALL_TEST_SEED="$SEED"} SQUALL_TEST_NO_SKIPS=1 scripts/test.sh only 'package(jepsen) & test(/^faults::/)'
     ;;
 full)
-    build_weakened
+    shift
+    [ $# -gt 0 ] || set -- "${rounds[@]}" prove
+    for part; do
+        [[ " ${rounds[*]} prove " == *" $part "* ]] || usage
+    done
+    [[ " $* " != *" prove "* ]] || build_weakened
     build
-    rounds --minutes 18 --round-minutes 6
-    lab prove --bin-dir "$weakened"
+    options+=(--minutes 18 --round-minutes 6)
+    run_parts "$@"
     ;;
 soak)
+    options+=(--minutes $((60 * ${2:?number of hours})))
     build
-    rounds --minutes $((60 * ${2:?number of hours}))
+    run_parts "${rounds[@]}"
     ;;
-*)
-    echo "usage: $0 quick | full | soak HOURS" >&2
-    exit 2
-    ;;
+*) usage ;;
 esac
