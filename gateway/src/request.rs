@@ -204,6 +204,9 @@ async fn admit(
         return Err(ApiError::forbidden("This API key can only be used to send to its webhooks."));
     }
     require_access(shared, access, &identity, &params).await?;
+    if route.spec.callers == Callers::Insiders {
+        Box::pin(authorization::require_insider(&shared.options.services, &identity)).await?;
+    }
     if identity.is_action && route.spec.callers == Callers::People {
         return Err(ApiError::forbidden("An action's token can't be used for this request."));
     }

@@ -82,3 +82,71 @@ async fn switch_keeps_work_running_and_outlasts_definitions_and_restarts() -> Re
     assert!(st2(&ana.at(&node.base), "rbac status")?.contains("the node sets rbac.enable = false"));
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn colleagues_use_only_their_own_secrets_and_leave_nothing_unreported() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let node = Node::start_in(dir.path(), NodeOptions { env: Vec::new() }).await?;
+    node.set_users(&["st2admin", "ana", "bob"])?;
+    let admin = node.admin().await?;
+    let ana = Api::login(&node.base, "ana", node.password()).await?;
+    let bob = Api::login(&node.base, "bob", node.password()).await?;
+    admin.post("/v1/packs", &json!({"ref": "ops"})).await?;
+    for name in ["backup", "other"] {
+        let parameters = json!({"pin": {"type": "string", "secret": true}});
+        let action =
+            json!({"pack": "ops", "name": name, "title": "Backup", "runner_type": "noop", "parameters": parameters});
+        admin.post("/v1/actions", &action).await?;
+    }
+    let trigger = json!({"type": "core.st2.IntervalTimer", "parameters": {"unit": "days", "delta": 1}});
+    let rule = json!({"name": "daily", "enabled": true, "trigger": trigger, "action": {"ref": "ops.backup"}});
+    let files = json!({"files": {"rules/daily.yaml": rule.to_string()}});
+    bob.call(Method::PUT, "/v1/packs/ops/files", Some(&files)).await?;
+    admin.get("/v1/rules/ops.daily").await?;
+    for line in ["rbac enable --yes --allow-node-user", "action share ops.backup ana", "action share ops.backup bob"] {
+        st2(&admin, line)?;
+    }
+
+    let rerun = |id: &str| format!("/v1/executions/{id}/re_run");
+    let foreign = rerun(&admin.run("ops.backup", json!({"pin": "of the admin"})).await?);
+    let refusal = ana.post(&foreign, &json!({})).await.unwrap_err().to_string();
+    assert!(refusal.contains("Enter your own value"), "{refusal}");
+    let own = ana.post(&foreign, &json!({"parameters": {"pin": "her own pin"}})).await?;
+    let own = rerun(own["id"].as_str().context("no id")?);
+    ana.post(&own, &json!({})).await?;
+    admin.post(&own, &json!({})).await?;
+    ana.post(&rerun(&admin.run("ops.backup", json!({})).await?), &json!({})).await?;
+    eventually("the re-runs succeed", TIMEOUT, || async {
+        admin.get("/v1/executions?action=ops.backup&status=succeeded").await.ok()?.get(5).cloned()
+    })
+    .await;
+
+    for name in ["backup", "other"] {
+        let policy = json!({
+            "pack": "ops", "name": name, "resource_ref": format!("ops.{name}"),
+            "policy_type": "action.approval", "parameters": {"users": ["bob"]},
+        });
+        admin.post("/v1/policies", &policy).await?;
+    }
+    let waiting = ana.run("ops.backup", json!({})).await?;
+    admin.run("ops.other", json!({})).await?;
+    let count = async || Some(admin.get("/v1/inquiries").await.ok()?.as_array()?.len());
+    eventually("both ask", TIMEOUT, || async { count().await.filter(|count| *count == 2) }).await;
+    for (user, may_answer) in [(&ana, false), (&bob, true)] {
+        let rows = user.get("/v1/inquiries?view=row").await?;
+        assert_eq!(rows[0]["question"], "Run Backup (ops.backup)?");
+        assert!(rows[0]["may_answer"] == may_answer && rows[1].is_null(), "{rows}");
+    }
+    st2(&bob, "inquiry list")?;
+
+    assert!(st2(&admin, "user disable ana")?.contains(&format!("{waiting} of ana was waiting")));
+    let ended = admin.get(&format!("/v1/executions/{waiting}")).await?;
+    assert_eq!(ended["result"]["error"], "Not started. User \"ana\" was disabled.");
+    eventually("its approval ends", TIMEOUT, || async { count().await.filter(|count| *count == 1) }).await;
+    let warnings = st2(&admin, "user disable bob")?;
+    for part in ["Nobody can approve runs of ops.backup", "Nobody can respond", "ops.daily, which bob saved"] {
+        assert!(warnings.contains(part), "{warnings}");
+    }
+    assert!(st2(&admin, "user disable stanley").unwrap_err().to_string().contains("runs rules or sensors"));
+    Ok(())
+}

@@ -10,6 +10,9 @@ const SHARE = /^shared:(.+)$/;
 
 export const isShare = (role: string): boolean => SHARE.test(role);
 
+/** Returns `false` for users with only shares or no role, to whom the server may not describe the installation. */
+export const hasMoreThanShares = ({ isAdmin, roles }: User): boolean => isAdmin || !roles.every(isShare);
+
 /** Returns a role's name, or a membership or share in words. */
 export const describeRole = (role: string): string =>
   role.replace(MEMBERSHIP, "$2 of $1").replace(SHARE, "shared action $1");

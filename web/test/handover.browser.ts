@@ -154,7 +154,15 @@ it("turns a script into a scheduled action that an invited user runs on a phone"
 
   const api = await login(inject("base"), inject("password"));
   const { id } = await run(api, "core.echo", { message: "Not for Zoe" });
-  for (const path of ["actions", "actions/core.local", `executions/${id}`, "rules", "packs", "users"]) {
+  for (const path of [
+    "actions",
+    "actions/core.local",
+    `executions/${id}`,
+    "rules",
+    "packs",
+    "users",
+    "cluster/nodes",
+  ]) {
     expect(await phone.evaluate(async path => (await fetch(`/api/v1/${path}`)).status, path), path).toBe(403);
   }
 

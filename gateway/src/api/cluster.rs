@@ -37,7 +37,7 @@ fn group(ctx: &RequestContext) -> Result<&dyn Cluster> {
 }
 
 impl Handler for GetClusterStatus {
-    const SPEC: Spec = Spec::new("Get the cluster's status.", RouteAccess::Login);
+    const SPEC: Spec = Spec::new("Get the cluster's status.", RouteAccess::Login).only_for_insiders();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<ClusterStatus>> {
         let mut status = group(&ctx)?.status().await?;
@@ -52,7 +52,7 @@ impl Handler for GetClusterStatus {
 }
 
 impl Handler for ListClusterNodes {
-    const SPEC: Spec = Spec::new("Get node health.", RouteAccess::Login);
+    const SPEC: Spec = Spec::new("Get node health.", RouteAccess::Login).only_for_insiders();
 
     /// The state of the node that answers is that of this moment; those of others may be [`NodeState::MAX_AGE`] old.
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ClusterNode>>> {
@@ -86,7 +86,8 @@ impl Handler for ListClusterNodes {
 }
 
 impl Handler for GetClusterRedundancy {
-    const SPEC: Spec = Spec::new("Check whether the cluster can lose another machine.", RouteAccess::Login);
+    const SPEC: Spec =
+        Spec::new("Check whether the cluster can lose another machine.", RouteAccess::Login).only_for_insiders();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Redundancy>> {
         Response::json(&group(&ctx)?.redundancy().await)

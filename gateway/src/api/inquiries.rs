@@ -62,7 +62,7 @@ impl Handler for ListInquiries {
             _ => return Err(ApiError::bad_request("The state must be \"pending\" or \"completed\".").field("state")),
         }
         list.find.conds.push(Condition::In("runner", runners));
-        if ctx.scope().is_some() {
+        if ctx.scope().is_some() || !ctx.identity.grants.can(Permission::InquiryList) {
             list.find.conds.extend(concerning_caller(&ctx, Permission::InquiryView).await?);
         }
         // Isolation doesn't apply: the person who is asked is seldom the one who runs the workflow.
@@ -77,7 +77,7 @@ impl Handler for ListInquiries {
     }
 }
 
-fn pending() -> Query {
+pub(super) fn pending() -> Query {
     Query::eq("status", Status::Pending).and(Condition::among("runner", inquiry::RUNNERS))
 }
 

@@ -28,8 +28,9 @@ fn engine(ctx: &RequestContext) -> Result<&Arc<dyn WorkflowService>> {
 }
 
 impl Handler for InspectWorkflow {
-    const SPEC: Spec =
-        Spec::new("Check a workflow definition for errors.", RouteAccess::Login).audited_as(AuditEvent::Read);
+    const SPEC: Spec = Spec::new("Check a workflow definition for errors.", RouteAccess::Login)
+        .only_for_insiders()
+        .audited_as(AuditEvent::Read);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<WorkflowFault>>> {
         let text = std::str::from_utf8(&ctx.body)

@@ -16,6 +16,7 @@ use model::{
 use store::StoreExt;
 
 use super::Identity;
+use super::passwords::find_user;
 use super::team_events::TeamEvents;
 use crate::http::query::Params;
 use crate::http::{ApiError, Result};
@@ -106,13 +107,29 @@ pub fn require_on(identity: &Identity, permission: Permission, target: &Target) 
     }
 }
 
+/// Returns 403 for users who have only shares, and for added users without a role. Other users need only a login, as in
+/// StackStorm.
+pub async fn require_insider(services: &Services, identity: &Identity) -> Result<()> {
+    if identity.grants.has_more_than_shares() {
+        return Ok(());
+    }
+    if identity.grants.has_shares()
+        || find_user(services, &identity.user).await?.is_some_and(|user| user.account.is_managed)
+    {
+        return Err(ApiError::forbidden(format!("User \"{}\" needs a role to view this.", identity.user)));
+    }
+    Ok(())
+}
+
 /// Checks a row's permission before the handler runs: 403 unless the caller has it on the resource that the path names,
 /// 404 if there is no such resource.
 pub async fn check(services: &Services, identity: &Identity, permission: Permission, params: &Params) -> Result<()> {
     require_usable(identity, permission)?;
     // The web UI shows packs' icons to everybody who is logged in.
     let is_icon = permission == Permission::PackView && params.get("path") == "icon.png";
-    if is_icon || identity.grants.is_admin() {
+    // The handler limits this list to the caller's actions.
+    let is_shared_list = permission == Permission::InquiryList && identity.grants.has_shares();
+    if is_icon || is_shared_list || identity.grants.is_admin() {
         return Ok(());
     }
     let Some(text) = params.first().filter(|_| !is_enough(&identity.grants, permission)) else {

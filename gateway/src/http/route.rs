@@ -69,6 +69,8 @@ pub enum Callers {
     /// Rejects the tokens of actions and sensors, whoever the user is: the route creates credentials which would outlast
     /// the token, or changes permissions or the cluster.
     People,
+    /// Rejects users who have only shares, or were added and have no role: the route describes the installation.
+    Insiders,
 }
 
 /// Description of an endpoint, apart from its types.
@@ -110,6 +112,11 @@ impl Spec {
     #[must_use]
     pub const fn only_for_people(self) -> Self {
         Self { callers: Callers::People, ..self }
+    }
+
+    #[must_use]
+    pub const fn only_for_insiders(self) -> Self {
+        Self { callers: Callers::Insiders, ..self }
     }
 
     /// Sets the kind of request for the audit log. By default a GET is a read, and anything else a change.

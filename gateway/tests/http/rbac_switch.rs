@@ -201,3 +201,27 @@ async fn direct_assignment_ends_with_its_role_and_the_last_administrator_stays()
     assert_eq!(server.call(Method::DELETE, &own, None).await.status, 204);
     assert_eq!(server.get(SWITCH).await.status, 403);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn share_reveals_nothing_of_the_installation() {
+    let server = server_with(Services::new).await;
+    enable(&server).await;
+    server.post("/v1/users", json!({"name": "zoe", "password": "a long passphrase"})).await;
+    server.add_token(&token("zoe"), "zoe", Duration::from_secs(3600)).await;
+    let check = async |user: &str, is_refused: bool| {
+        for path in ["cluster/status", "cluster/nodes", "cluster/redundancy", "triggers", "triggertypes"] {
+            let status = call(&server, user, Method::GET, &format!("/v1/{path}"), None).await.status;
+            assert_eq!(status == 403, is_refused, "{user} gets {status} for {path}");
+        }
+    };
+    check("zoe", true).await;
+    check("ana", false).await;
+    server.post("/v1/rbac/shares/acme.shared", json!({"user": "ana"})).await;
+    check("ana", true).await;
+    server.post(ASSIGNMENTS, json!({"user": "ana", "role": "observer"})).await;
+    check("ana", false).await;
+
+    let applied = server.call(Method::PUT, "/v1/rbac/definitions", Some(json!({}))).await;
+    let warnings = applied.header("x-squall-warnings").unwrap();
+    assert!(warnings.contains("unassign ana observer") && !warnings.contains("role admin"), "{warnings}");
+}

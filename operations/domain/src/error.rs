@@ -94,6 +94,10 @@ pub enum Denial {
     RunnerParameter { action: String, parameter: String },
     #[error("You can't set \"{parameter}\": action \"{action}\" is shared with you, and doesn't offer that parameter.")]
     SharedParameter { action: String, parameter: String },
+    #[error("You can't reuse the secrets of someone else's run. Enter your own value for {names}, or start a new run.")]
+    SharedSecrets { names: String },
+    #[error("You can't continue someone else's run, because it has secrets. Start a new run.")]
+    SharedContinuation,
 }
 
 /// A resource that doesn't exist.

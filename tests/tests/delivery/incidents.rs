@@ -1,4 +1,4 @@
-//! What opens and ends an incident, and what it outlasts.
+//! The start and end of incidents, and the changes that they outlast.
 
 use std::process::Command;
 

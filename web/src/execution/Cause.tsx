@@ -11,6 +11,7 @@ import { groupOf, isFailed } from "../status/status.ts";
 import { exact } from "../time/format.ts";
 import { Lasting, Time } from "../time/Time.tsx";
 import { useZone } from "../time/zone.ts";
+import { AwaitedApproval } from "./AwaitedApproval.tsx";
 import { ClosedWindow } from "./ClosedWindow.tsx";
 import { changedParameters } from "./changes.ts";
 import { DefinitionChange } from "./Definition.tsx";
@@ -171,17 +172,7 @@ function Start({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   const due = row.started + (raw.delay ?? 0);
   const { data } = useWait(row);
   if (data?.window && data.until) return <ClosedWindow row={row} policy={data.window} until={data.until} />;
-  if (data?.inquiry) {
-    return (
-      <h2>
-        It can't start until it is{" "}
-        <Link to="/executions/$id" params={{ id: data.inquiry }}>
-          approved
-        </Link>
-        .
-      </h2>
-    );
-  }
+  if (data?.inquiry) return <AwaitedApproval id={data.inquiry} />;
   if (data && isCoreWait(data)) return <WaitNotice row={row} wait={data} />;
   if (due > Date.now()) return <h2>Scheduled to start at {exact(due, zone)}.</h2>;
   if (data?.message) return <Obstacle wait={data} />;

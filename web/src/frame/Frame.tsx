@@ -88,7 +88,7 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
             <Icon name="book" />
             <span>Help</span>
           </a>
-          <Health />
+          {entries.some(entry => entry.to === "/cluster") && <Health />}
           <UserMenu />
         </div>
       </nav>

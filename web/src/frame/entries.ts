@@ -1,4 +1,6 @@
 import { usePermissions } from "../permissions.ts";
+import { useSession } from "../session.ts";
+import { hasMoreThanShares } from "../teams.ts";
 import type { IconName } from "../ui/Icon.tsx";
 
 interface Entry {
@@ -57,9 +59,12 @@ export const isBasic = ({ to }: Entry): boolean => BASIC_PAGES.includes(to);
 
 /** Returns the pages that the user may see. */
 export function useEntries(): Entry[] {
+  const seesCluster = hasMoreThanShares(useSession().user);
   const checks = ENTRIES.flatMap(({ permission }) => (permission ? [{ permission }] : []));
   const allowed = usePermissions(checks);
   const isAllowed = (permission: string): boolean =>
     allowed?.[checks.findIndex(check => check.permission === permission)] ?? false;
-  return ENTRIES.filter(({ permission }) => !permission || isAllowed(permission));
+  return ENTRIES.filter(({ to, permission }) =>
+    to === "/cluster" ? seesCluster : !permission || isAllowed(permission),
+  );
 }

@@ -22,15 +22,19 @@ export function Answer({ id }: { id: string }): ReactNode {
 
 /** The details of an inquiry, who may respond, and its form. */
 export function InquiryBody({ inquiry }: { inquiry: Inquiry }): ReactNode {
+  return (
+    <>
+      <Details inquiry={inquiry} />
+      <Assignees inquiry={inquiry} />
+      {inquiry.approval ? <DecisionForm inquiry={inquiry} /> : <ResponseForm inquiry={inquiry} />}
+    </>
+  );
+}
+
+export function Assignees({ inquiry }: { inquiry: Inquiry }): ReactNode {
   const whom = [
     ...inquiry.users,
     ...inquiry.roles.map(role => (isMembership(role) ? `any ${describeRole(role)}` : `role ${role}`)),
   ];
-  return (
-    <>
-      <Details inquiry={inquiry} />
-      {whom.length > 0 && <p className="inquiry-facts">Assigned to {whom.join(", ")}</p>}
-      {inquiry.approval ? <DecisionForm inquiry={inquiry} /> : <ResponseForm inquiry={inquiry} />}
-    </>
-  );
+  return whom.length > 0 && <p className="inquiry-facts">Assigned to {whom.join(", ")}</p>;
 }

@@ -37,7 +37,7 @@ export function Personal({ isAlone }: { isAlone: boolean }): ReactNode {
   if (isAlone && actions.length + executions.length + inquiries.length === 0) {
     return (
       <Notice title="Nothing to run or approve">
-        <p>If you expected something here, ask an administrator to add you to a team.</p>
+        <p>If you expected something here, ask an administrator to share an action with you.</p>
       </Notice>
     );
   }

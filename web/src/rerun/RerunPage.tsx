@@ -13,6 +13,7 @@ import { ParameterForm } from "../form/ParameterForm.tsx";
 import { randomName } from "../platform.ts";
 import { PoolSelect } from "../pools/PoolSelect.tsx";
 import { useSession } from "../session.ts";
+import { hasMoreThanShares } from "../teams.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { curlCommand } from "../ui/commands.ts";
@@ -77,7 +78,10 @@ interface FormProps {
 
 function Form({ id, task, source, action }: FormProps): ReactNode {
   const navigate = useNavigate();
-  const fields = keepingFields(useRunFields(action), source);
+  const { user } = useSession();
+  const runFields = useRunFields(action);
+  const keepsSecrets = hasMoreThanShares(user) || (source.context?.user === user.name && !source.parent);
+  const fields = keepsSecrets ? keepingFields(runFields, source) : runFields;
   const earlier = shownParameters(source);
   const hasItems = task !== undefined && rowOfExecution(source).task?.item != null;
   const [onlyFailedItems, setOnlyFailedItems] = useState(hasItems);

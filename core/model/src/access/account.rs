@@ -1,4 +1,4 @@
-//! What the store knows about a user's ability to sign in.
+//! The stored state that decides whether a user can sign in.
 
 use std::collections::BTreeMap;
 

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use content::Kind;
 use content::checks::runner_names;
 use domain::executions::admit::authorship::{SavedContent, Templates};
 use model::Object;
@@ -25,9 +26,18 @@ struct Metadata {
 /// Records the author of the files, and of the actions that they define once they are registered. `root` is the
 /// directory to which they are written. Returns 403 if they name a pool or an action that the caller may not use.
 pub(super) async fn record(ctx: &RequestContext, pack: &str, root: &Path, changes: &[FileChange]) -> Result<()> {
-    if !ctx.services().rbac.is_on() {
-        return Ok(());
+    if ctx.services().rbac.is_on() {
+        record_contents(ctx, pack, root, changes).await?;
     }
+    for change in changes {
+        if change.content.is_some() && Kind::of_file(&change.path) == Some(Kind::Rule) {
+            SavedContent::from_rule_file(pack, &change.path).set_author(ctx.services(), &ctx.identity.user).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn record_contents(ctx: &RequestContext, pack: &str, root: &Path, changes: &[FileChange]) -> Result<()> {
     super::named_resources::require(ctx, pack, root, changes).await?;
     for change in changes {
         let Some(content) = change.content.clone() else { continue };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::rbac_switch::{LimitedUser, RbacPlan};
-use auth::rbac::direct::is_admin_role;
+use auth::rbac::direct::{FOR_ADMINISTRATOR, FOR_RULES, FOR_SENSORS, is_admin_role};
 use auth::rbac::teams::named_members;
 use auth::rbac::{ADMIN, stored_teams};
 use domain::{Feature, Services};
@@ -40,17 +40,15 @@ pub(super) async fn make(
     // An operator on the node's host isn't a user.
     if can_sign_in(ctx, person).await? {
         if !users.get(person).is_some_and(is_admin) {
-            plan.assignments.push(RoleAssignment::direct(person, ADMIN, "Administers Squall".to_owned()));
+            plan.assignments.push(RoleAssignment::direct(person, ADMIN, FOR_ADMINISTRATOR.to_owned()));
         }
     } else if administrator.is_some() {
         plan.obstacles.push(format!("{person} must set a password first."));
     } else if !has_person(ctx, &plan.administrators).await? {
         plan.obstacles.push("No user would be an administrator. Name one: st2 rbac enable --admin USER".to_owned());
     }
-    for (name, purpose) in [
-        (services.settings.system_user.as_str(), "Runs the actions of rules and schedules"),
-        (Principal::SENSOR_USER, "Runs sensors"),
-    ] {
+    for (name, purpose) in [(services.settings.system_user.as_str(), FOR_RULES), (Principal::SENSOR_USER, FOR_SENSORS)]
+    {
         // A narrower role that an administrator has chosen stays the only one.
         if name != person && users.get(name).is_none_or(|user| user.roles.is_empty()) {
             plan.assignments.push(RoleAssignment::direct(name, ADMIN, purpose.to_owned()));

@@ -21,7 +21,7 @@ pub fn routes() -> Vec<Route> {
 }
 
 impl Handler for ListTriggers {
-    const SPEC: Spec = Spec::new("List all triggers.", RouteAccess::Login);
+    const SPEC: Spec = Spec::new("List all triggers.", RouteAccess::Login).only_for_insiders();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Trigger>>> {
         let triggers = only_visible(&ctx, find_all(&ctx, Find::all()).await?).await?;
@@ -30,7 +30,7 @@ impl Handler for ListTriggers {
 }
 
 impl Handler for GetTrigger {
-    const SPEC: Spec = Spec::new("Get a trigger.", RouteAccess::Login).versioned();
+    const SPEC: Spec = Spec::new("Get a trigger.", RouteAccess::Login).only_for_insiders().versioned();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Trigger>> {
         let trigger = find(&ctx, &self.id).await?;

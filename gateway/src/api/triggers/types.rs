@@ -31,7 +31,7 @@ const LIST: ListSpec = ListSpec {
 };
 
 impl Handler for ListTriggerTypes {
-    const SPEC: Spec = Spec::new("List trigger types.", RouteAccess::Login).list(&LIST);
+    const SPEC: Spec = Spec::new("List trigger types.", RouteAccess::Login).only_for_insiders().list(&LIST);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<TriggerType>>> {
         let query = Self::query(&ctx)?;
@@ -49,7 +49,7 @@ impl Handler for ListTriggerTypes {
 }
 
 impl Handler for GetTriggerType {
-    const SPEC: Spec = Spec::new("Get a trigger type.", RouteAccess::Login).versioned();
+    const SPEC: Spec = Spec::new("Get a trigger type.", RouteAccess::Login).only_for_insiders().versioned();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<TriggerType>> {
         let found = ctx.by_ref::<model::TriggerType>().await?;

@@ -6,20 +6,15 @@ use auth::backend::FileUsers;
 use domain::Feature;
 use domain::access::action_token::OPERATOR;
 use http::header::CACHE_CONTROL;
-use model::{ApiKey, Block, Id, Object, Resource, RoleAssignment, Rule, User, Versioned};
-use store::{Batch, Condition, Query as Find, StoreError};
+use model::{ApiKey, Block, Id, Object, Principal, Resource, RoleAssignment, User, Versioned};
+use store::{Batch, Query as Find, StoreError};
 
-use super::{last_admin, names, passwords};
-use crate::api::definition_warnings::with_lines;
-use crate::api::texts;
+use super::{departure, last_admin, names, passwords};
 use crate::auth::passwords::{file_users, find_user};
 use crate::auth::sign_out::revoke_outdated_tokens;
 use crate::auth::tokens::ensure_user;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
 use crate::routes::routes_of;
-
-/// Maximum number of a blocked user's rules that are reported.
-const MAX_REPORTED_RULES: u64 = 1000;
 
 pub(super) fn routes() -> Vec<Route> {
     routes_of![AddUser, RemoveUser, GetAccount, UpdateAccount]
@@ -74,6 +69,12 @@ pub(super) async fn to_change(ctx: &RequestContext, name: &str, file: &FileUsers
         ensure_user(ctx, name, Object::new()).await?;
     }
     let user = find_user(ctx.services(), name).await?;
+    if user.is_none() && [ctx.services().settings.system_user.as_str(), Principal::SENSOR_USER].contains(&name) {
+        return Err(ApiError::bad_request(format!(
+            "\"{name}\" has no account to change: Squall runs rules or sensors under this name. Disable those, or change \
+             its roles."
+        )));
+    }
     user.filter(|user| user.account.block != Some(Block::Removed)).ok_or_else(|| unknown(name))
 }
 
@@ -83,14 +84,6 @@ pub(super) async fn commit(ctx: &RequestContext, batch: Batch, user: &User) -> R
     ctx.publish_change::<User>(user.id);
     revoke_outdated_tokens(&ctx.gateway, user).await;
     Ok(())
-}
-
-/// Adds a warning for each enabled rule that runs as a user.
-async fn with_rules<T>(response: Response<T>, ctx: &RequestContext, name: &str) -> Result<Response<T>> {
-    let own = Find::eq("user", name).and(Condition::Eq("enabled", true.into()));
-    let rules = ctx.services().store.distinct(Rule::COLLECTION, "ref", &own, MAX_REPORTED_RULES).await?;
-    let warn = |rule: String| format!("The rule {rule} is still enabled, and depends on the roles of {name}.");
-    Ok(with_lines(response, texts(rules).map(warn).collect(), |more| format!("Further rules of this user: {more}.")))
 }
 
 impl Handler for AddUser {
@@ -154,7 +147,7 @@ impl Handler for UpdateAccount {
         user.doc.account.set_block(Block::Disabled);
         batch.update(&user);
         commit(&ctx, batch, &user).await?;
-        with_rules(Response::json(&describe(&ctx, &user, &file))?, &ctx, &user.name).await
+        departure::settle(Response::json(&describe(&ctx, &user, &file))?, ctx.services(), &user.name).await
     }
 }
 
@@ -190,6 +183,6 @@ impl Handler for RemoveUser {
         commit(&ctx, batch, &user).await?;
         ctx.publish_change::<ApiKey>(user.id);
         ctx.publish_change::<RoleAssignment>(user.id);
-        with_rules(Response::no_content(), &ctx, name).await
+        departure::settle(Response::no_content(), ctx.services(), name).await
     }
 }

@@ -2,6 +2,7 @@
 
 mod accounts;
 mod checks;
+mod departure;
 pub(super) mod last_admin;
 mod names;
 mod overview;

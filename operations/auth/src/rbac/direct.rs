@@ -7,6 +7,15 @@ use super::apply::version;
 use super::shares::shared_action;
 use super::{ADMIN, Definitions, SYSTEM_ADMIN, ensure_system_roles};
 
+/// Descriptions of the assignments that are made when RBAC is turned on.
+pub const FOR_ADMINISTRATOR: &str = "Administers Squall";
+pub const FOR_RULES: &str = "Runs the actions of rules and schedules";
+pub const FOR_SENSORS: &str = "Runs sensors";
+
+fn is_from_switch(assignment: &RoleAssignment) -> bool {
+    [FOR_ADMINISTRATOR, FOR_RULES, FOR_SENSORS].contains(&assignment.description.as_str())
+}
+
 pub fn is_admin_role(role: &str) -> bool {
     [ADMIN, SYSTEM_ADMIN].contains(&role)
 }
@@ -21,15 +30,17 @@ pub async fn guarded_batch(store: &dyn Store) -> Result<Batch, StoreError> {
     Ok(batch)
 }
 
-/// Returns a warning for each role that a user has directly, although the definitions don't assign it.
+/// Returns a warning for each role that a user has directly, although the definitions don't assign it. The roles that
+/// keep the installation working are reported only if the definitions give their users other ones.
 pub async fn kept_warnings(store: &dyn Store, definitions: &Definitions) -> Result<Vec<String>, StoreError> {
     let direct = Query::eq("source", RoleAssignment::DIRECT_SOURCE).order(Order::Asc("user"));
-    let is_defined = |row: &RoleAssignment| {
-        let mut files = definitions.assignments.iter();
-        files.any(|file| file.enabled && file.username == row.user && file.roles.contains(&row.role))
+    let is_expected = |row: &RoleAssignment| {
+        let mut files =
+            definitions.assignments.iter().filter(|file| file.enabled && file.username == row.user).peekable();
+        (is_from_switch(row) && files.peek().is_none()) || files.any(|file| file.roles.contains(&row.role))
     };
     let rows = store.find_all::<RoleAssignment>(&direct).await?;
-    Ok(rows.iter().filter(|row| !is_defined(&row.doc)).filter_map(|row| kept_warning(&row.doc)).collect())
+    Ok(rows.iter().filter(|row| !is_expected(&row.doc)).filter_map(|row| kept_warning(&row.doc)).collect())
 }
 
 /// Says that an assignment outlasts the definitions; `None` for a share, and for an assignment that doesn't.

@@ -28,6 +28,8 @@ pub struct Grants {
     of_teams: TeamGrants,
     /// Refs of the shared actions on which no other role gives more.
     only_by_share: BTreeSet<String>,
+    /// Number of the roles that are shares.
+    share_count: usize,
 }
 
 /// Resource on which a permission is checked.
@@ -116,6 +118,7 @@ impl Grants {
             }
             role.grants.iter().for_each(|grant| grants.add(grant));
         }
+        grants.share_count = shares.len();
         for (action, role) in shares {
             if !grants.can_on(Permission::ActionExecute, &Target::action(action)) || grants.has_only_as_shared(action) {
                 grants.only_by_share.insert(action.to_owned());
@@ -186,6 +189,15 @@ impl Grants {
             self.of_teams
                 .has_on(Permission::PackInstall, &Target { team: Some((*team).to_owned()), ..Target::default() })
         })
+    }
+
+    pub fn has_shares(&self) -> bool {
+        self.share_count > 0
+    }
+
+    /// Returns `true` for administrators, and for users with a role or membership that isn't a share.
+    pub fn has_more_than_shares(&self) -> bool {
+        self.is_admin() || self.roles.len() > self.share_count
     }
 
     /// Returns `true` if an action was [shared](super::shares) with the user, and no other role gives more.

@@ -99,6 +99,11 @@ impl Node {
         Ok(())
     }
 
+    pub fn sign_in(&self, user: User) -> Result<()> {
+        let (runtime, roles) = self.process()?;
+        runtime.block_on(add_token(&roles.services, user))
+    }
+
     pub fn clear_workflow_state(&self) -> Result<()> {
         let (runtime, roles) = self.process()?;
         Ok(runtime.block_on(roles.workflow_state.clear())?)
@@ -221,10 +226,19 @@ async fn add_users(services: &Services, definitions: Value) -> Result<()> {
     auth::rbac::ensure_system_roles(store).await?;
     auth::rbac::apply(store, &serde_json::from_value(definitions)?).await?;
     for user in User::ALL {
-        let (id, expiry) = (Id::fresh(START), START.saturating_add(FOREVER));
+        let id = Id::fresh(START);
         store.insert_or_ignore(&serde_json::from_value::<model::User>(json!({"id": id, "name": user}))?).await?;
-        let (user, token, metadata) = (user.to_string(), token(user), Default::default());
-        store.insert_or_ignore(&Token { id, user, token, expiry, metadata, service: false }).await?;
+        add_token(services, user).await?;
     }
+    Ok(())
+}
+
+async fn add_token(services: &Services, user: User) -> Result<()> {
+    let (id, expiry) = (Id::fresh(START), START.saturating_add(FOREVER));
+    let (user, token, metadata) = (user.to_string(), token(user), Default::default());
+    let stored = services.store.find_first::<model::User>(&store::Query::eq("name", user.as_str())).await?;
+    let mut token = Token { id, user, token, expiry, metadata, service: false };
+    token.set_generation(stored.context("the user is missing")?.account.session_generation);
+    services.store.insert_or_ignore(&token).await?;
     Ok(())
 }

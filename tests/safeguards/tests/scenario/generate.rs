@@ -111,6 +111,9 @@ pub fn generate(seed: u64) -> Scenario {
         steps,
     };
     dice.add_jobs(&mut scenario);
+    if dice.chance(30) {
+        dice.add_colleague(&mut scenario.steps);
+    }
     scenario
 }
 
@@ -360,6 +363,18 @@ impl Dice {
         for _ in 0..3 {
             let step = Step::RunJob { user: self.user(), muted: self.chance(20), re_emit: self.chance(30) };
             scenario.steps.insert(self.below(scenario.steps.len()), step);
+        }
+    }
+
+    /// Adds the requests of a user with a share, who loses access and regains it.
+    fn add_colleague(&mut self, steps: &mut Vec<Step>) {
+        let user = User::Colleague;
+        let run = Step::Run { user, action: WORKFLOWS[0].to_owned(), host: self.host(), way: Way::Api };
+        let flip = Step::Flip(self.one_of(&[Switch::Unshared, Switch::ColleagueDisabled]));
+        let mut at = self.below(steps.len());
+        for step in [run.clone(), flip.clone(), run, flip, Step::Rerun { user, pick: self.pick() }] {
+            steps.insert(at, step);
+            at = steps.len().min(at + 1 + self.below(4));
         }
     }
 

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{RENAMED_WORK, ROTATED_SECRET, Scenario, User, WORK};
+use super::{RENAMED_WORK, ROTATED_SECRET, Scenario, User, WORK, WORKFLOWS};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -36,6 +36,9 @@ pub enum Switch {
     OfferWithdrawn,
     /// The user has no role or membership.
     Dismissed(User),
+    /// The colleague's share has ended.
+    Unshared,
+    ColleagueDisabled,
     /// The pack has no team, and its rules are disabled.
     TeamDeleted(Pack),
     /// This one and the following ones are about the team `ops`.
@@ -110,6 +113,7 @@ impl Switch {
             Self::Internal => scenario.rule.as_ref().is_none_or(|rule| rule.action != WORK),
             Self::Disabled(action) => scenario.has_action(action),
             Self::PolicyDisabled(index) => *index < scenario.policies.len(),
+            Self::Unshared | Self::ColleagueDisabled => scenario.has_action(WORKFLOWS[0]),
             Self::HostRetired => scenario.choices.is_some(),
             Self::OfferWithdrawn => scenario.teams && scenario.offers,
             Self::TeamDeleted(_)

@@ -34,19 +34,29 @@ pub enum User {
     OpsTeam,
     #[serde(rename = "team:db")]
     DbTeam,
+    /// Has only a share of the outermost workflow.
+    Colleague,
 }
 
 impl User {
     /// Those who can log in.
-    pub const ALL: [Self; 7] =
-        [Self::Admin, Self::Author, Self::Operator, Self::Approver, Self::Outsider, Self::Observer, Self::System];
+    pub const ALL: [Self; 8] = [
+        Self::Admin,
+        Self::Author,
+        Self::Operator,
+        Self::Approver,
+        Self::Outsider,
+        Self::Observer,
+        Self::System,
+        Self::Colleague,
+    ];
 
     /// Returns the pack of the user's team.
     pub fn pack(self) -> Option<Pack> {
         match self {
             Self::Author | Self::Operator | Self::OpsTeam => Some(Pack::Ops),
             Self::Outsider | Self::DbTeam => Some(Pack::Db),
-            Self::Admin | Self::System | Self::Approver | Self::Observer => None,
+            Self::Admin | Self::System | Self::Approver | Self::Observer | Self::Colleague => None,
         }
     }
 
@@ -60,6 +70,9 @@ impl User {
             Self::Operator if !scenario.teams => WORKFLOWS.contains(&action),
             Self::Author | Self::Operator | Self::OpsTeam => is_offered || Pack::of(action) != Some(Pack::Db),
             Self::Outsider | Self::DbTeam => [WIPE, RESTORE, APPROVE, ASK, WAIT, SIGNAL, PING].contains(&action),
+            Self::Colleague => {
+                action == WORKFLOWS[0] && !setup.has(&Switch::Unshared) && !setup.has(&Switch::ColleagueDisabled)
+            }
             Self::Approver | Self::Observer => false,
         }
     }
@@ -99,7 +112,9 @@ impl User {
         });
         let role_of = |user| if user == Self::System { Self::Admin } else { user };
         let is_member = |user: &Self| has_teams && matches!(user, Self::Author | Self::Operator | Self::Outsider);
-        let assigned = Self::ALL.into_iter().filter(|user| !is_member(user) && !setup.has(&Switch::Dismissed(*user)));
+        let assigned = Self::ALL
+            .into_iter()
+            .filter(|user| *user != Self::Colleague && !is_member(user) && !setup.has(&Switch::Dismissed(*user)));
         let assignments = Vec::from_iter(assigned.map(|user| json!({"username": user, "roles": [role_of(user)]})));
         let unless = |switch, entry: &str| Vec::from_iter((!setup.has(&switch)).then(|| entry.to_owned()));
         let member = |user: Self| unless(Switch::Dismissed(user), &user.to_string());

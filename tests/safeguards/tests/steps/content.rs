@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-use anyhow::Result;
-use serde_json::json;
+use anyhow::{Result, ensure};
+use serde_json::{Value, json};
 
 use crate::checks::require;
 use crate::checks::rights::answered;
-use crate::scenario::{Choices, Effect, HOSTS_KEY, Pack, Part, Policy, RUNNER, Switch, User, WORK, definition, files};
+use crate::scenario::{
+    Choices, Effect, HOSTS_KEY, Pack, Part, Policy, RUNNER, Switch, User, WORK, WORKFLOWS, definition, files,
+};
 use crate::simulation::Simulation;
 
 /// Time for which the node remembers the choices that an action has listed.
@@ -22,6 +24,9 @@ pub fn set_up(sim: &mut Simulation) -> Result<()> {
         if scenario.teams {
             put_token(sim, pack)?;
         }
+    }
+    if scenario.has_action(WORKFLOWS[0]) {
+        put_share(sim, true)?;
     }
     scenario.choices.map_or(Ok(()), |_| put_hosts(sim, false))
 }
@@ -51,6 +56,18 @@ fn put_config(sim: &Simulation, pack: Pack) -> Result<()> {
 fn put_token(sim: &Simulation, pack: Pack) -> Result<()> {
     let (name, value) = (format!("{pack}.token"), sim.world.setup().value(pack, Part::Key));
     sim.administer("PUT", &format!("/keys/{name}"), &json!({"name": name, "value": value, "secret": true}))
+}
+
+fn put_share(sim: &Simulation, is_shared: bool) -> Result<()> {
+    let (path, user) = (format!("/rbac/shares/{}", WORKFLOWS[0]), User::Colleague);
+    if is_shared {
+        return sim.administer("POST", &path, &json!({"user": user}));
+    }
+    let answer = sim.call(User::Admin, "DELETE", &format!("{path}/{user}"), &Value::Null)?;
+    // The removal of a pack ends its shares.
+    let was_removed = sim.world.setups().any(|setup| setup.has(&Switch::Removed(Pack::Ops)));
+    ensure!(answer.is_accepted() || (was_removed && answer.status == 404), "can't end the share: {}", answer.text);
+    Ok(())
 }
 
 fn put_hosts(sim: &Simulation, is_retired: bool) -> Result<()> {
@@ -87,6 +104,7 @@ fn can_flip(sim: &Simulation, switch: &Switch) -> bool {
         && match switch {
             Switch::SecondEdition(pack) => !is_removed(sim, *pack),
             Switch::Renamed | Switch::Internal | Switch::Deleted => !is_removed(sim, Pack::Ops),
+            Switch::Unshared => !is_removed(sim, Pack::Ops) && !setup.has(&Switch::ColleagueDisabled),
             Switch::Disabled(action) => setup.is_registered(action),
             Switch::PolicyDisabled(index) => setup.is_registered(&scenario.policies[*index].action),
             _ => true,
@@ -130,6 +148,13 @@ pub fn flip(sim: &mut Simulation, switch: &Switch) -> Result<bool> {
             put_hosts(sim, is_on)?;
             if scenario.choices == Some(Choices::Action) {
                 sim.world.choices_known_from = sim.world.now.saturating_add(CHOICES_TTL);
+            }
+        }
+        Switch::Unshared => put_share(sim, !is_on)?,
+        Switch::ColleagueDisabled => {
+            sim.administer("PUT", &format!("/users/{}/account", User::Colleague), &json!({"enabled": !is_on}))?;
+            if !is_on {
+                sim.node.sign_in(User::Colleague)?;
             }
         }
         Switch::KeyDeleted if is_on => sim.administer("DELETE", "/keys/ops.token", &json!({}))?,

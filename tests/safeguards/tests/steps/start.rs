@@ -49,7 +49,10 @@ pub fn rerun(sim: &mut Simulation, user: User, pick: usize) -> Result<bool> {
     let applies = |work: &Work| !work.is_unfinished() && !work.target.is_empty();
     let Some(work) = sim.world.pick(pick, applies) else { return Ok(false) };
     let (path, is_permitted) = (format!("/executions/{}/re_run", work.id), sim.world.may_run(user, &work.action));
-    answered(&sim.send(user, "POST", &path, &json!({}))?, is_permitted)?;
+    // Every run of the shared workflow has a secret.
+    let borrows_secret = user == User::Colleague && work.requester != user && is_permitted;
+    let is_accepted = answered(&sim.send(user, "POST", &path, &json!({}))?, is_permitted)?;
+    require!(!(is_accepted && borrows_secret), "share-lends-no-secret", "{user} reused the secret of another run");
     Ok(true)
 }
 

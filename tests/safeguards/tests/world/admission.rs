@@ -54,6 +54,7 @@ impl World<'_> {
             Switch::OfferWithdrawn => {
                 Pack::of(action) == Some(Pack::Db) && caller.and_then(User::pack) == Some(Pack::Ops)
             }
+            Switch::Unshared | Switch::ColleagueDisabled => caller == Some(User::Colleague),
             Switch::Dismissed(user) => caller == Some(*user),
             Switch::TeamDeleted(pack) => {
                 [Pack::of(action), caller.and_then(User::pack), workflow.and_then(Work::pack)].contains(&Some(*pack))

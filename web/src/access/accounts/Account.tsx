@@ -98,7 +98,7 @@ function OwnPassword({ name }: { name: string }): ReactNode {
 const CHANGES = {
   Disable: {
     effect:
-      "Their sessions end now, and their sign-ins and API keys are rejected. Their running executions and rules continue.",
+      "Their sessions end now, and their sign-ins and API keys are rejected. Their waiting requests fail. Their running executions and rules continue.",
     apply: (name: string) => setEnabled(name, false),
   },
   Enable: {

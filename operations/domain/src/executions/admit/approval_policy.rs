@@ -21,6 +21,8 @@ use crate::{Result, Services};
 pub const POLICY: &str = "action.approval";
 
 const ACTION: &str = "core.approve";
+/// Room for the action's title in that of an approval.
+const MAX_ACTION_TITLE_CHARS: usize = 100;
 /// Room for the parameters in an approval's details, in characters. The policy's own details take up to 2,000 more.
 const MAX_PARAMETER_CHARS: usize = 6_000;
 /// Length to which each parameter is cut if they don't fit together.
@@ -62,10 +64,14 @@ pub(super) async fn question(
             [plan.action_snapshot.clone(), plan.runner_snapshot.clone()]
         }
     };
+    let title = match snapshots[0].body["title"].as_str().filter(|title| !title.trim().is_empty()) {
+        Some(title) => format!("Run {title:.MAX_ACTION_TITLE_CHARS$} ({})?", guarded.action),
+        None => format!("Run {}?", guarded.action),
+    };
     let shown = shown_parameters(services, guarded, snapshots).await?;
     let mut parameters = policy.parameters.clone();
     parameters.retain(|_, value| !value.is_null());
-    parameters.entry("title").or_insert_with(|| format!("Run {}?", guarded.action).into());
+    parameters.entry("title").or_insert_with(|| title.into());
     let introduction = parameters.get("details").and_then(Value::as_str).unwrap_or_default();
     let details = format!("{introduction}\n\n{}", describe(services, policy, guarded, shown).join("\n"));
     parameters.insert("details".to_owned(), details.trim().into());

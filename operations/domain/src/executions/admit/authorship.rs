@@ -38,6 +38,11 @@ impl SavedContent {
         Self::new(&json!(["file", pack, path.to_string_lossy(), Id::of_content(content)]))
     }
 
+    /// Identifies a rule's file, whatever it contains. Its author doesn't limit the rule, and is only reported.
+    pub fn from_rule_file(pack: &str, path: &str) -> Self {
+        Self::new(&json!(["rule file", pack, path]))
+    }
+
     pub fn from_metadata(
         pack: &str,
         name: &str,
@@ -84,6 +89,11 @@ impl SavedContent {
         if !is_limited(services, Principal::parse(user)).await? {
             return Ok(services.store.remove::<Authorship>(self.0).await.map(drop)?);
         }
+        self.set_author(services, user).await
+    }
+
+    /// Like [`record_author`](Self::record_author), but also for administrators and without RBAC.
+    pub async fn set_author(self, services: &Services, user: &str) -> Result<()> {
         let (record, mut conflicts) =
             (Authorship { id: self.0, author: OwnedPrincipal::parse(user) }, ConflictRetries::default());
         loop {

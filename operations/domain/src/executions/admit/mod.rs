@@ -29,6 +29,7 @@ pub mod authorship;
 pub(crate) mod awaited_approvals;
 mod baseline;
 mod behavior;
+pub mod blocked_users;
 mod call;
 mod changes;
 pub(crate) mod consents;

@@ -3,6 +3,7 @@
 //! | admission reads | the start requires |
 //! |---|---|
 //! | the action | it exists, is enabled, and is open to its caller. A dropped one still serves workflows and queued work |
+//! | the requester's account | it is neither disabled nor removed |
 //! | the rights of the requester, authors and editor | they may run the action, and use its pool |
 //! | teams, their offers and uses | its team exists and may use the pool; the caller's team exists and may run the action |
 //!
@@ -89,6 +90,12 @@ pub(crate) async fn find_refusal(services: &Services, execution: &Execution) -> 
     }
     if let Some(problem) = problem_of_action(services, execution).await? {
         return Ok(Some(DomainError::Invalid(format!("Action \"{}\" {problem}.", execution.action))));
+    }
+    // Blocking a user ends the requests that are stored by then. A retry, for example, is stored later.
+    if execution.was_delayed()
+        && let Some(refusal) = Box::pin(super::blocked_users::find_refusal(services, execution)).await?
+    {
+        return Ok(Some(refusal));
     }
     let Some(rights) = services.rbac.current_rights().await? else { return Ok(None) };
     match Box::pin(check_rights(services, rights, execution)).await {

@@ -11,9 +11,11 @@ use crate::executions::admit::{draft, untrusted};
 use crate::executions::control::steering;
 use crate::executions::pools::PoolRequest;
 use crate::executions::record::secrets::{self, ExecutionSecrets};
+use crate::executions::show::mask;
 use crate::routes::audience::rule_of;
 use crate::secrets::external_secrets::check_rerun;
-use crate::{DomainError, Result, Services};
+use crate::services::catalog::Plan;
+use crate::{Denial, DomainError, Result, Services};
 
 /// A user's request to run an execution again, or to continue its workflow from some tasks.
 #[derive(Debug, Clone)]
@@ -91,6 +93,7 @@ impl Rerun<'_> {
             if !tasks.is_empty() {
                 steering::require_steer(services, user, original).await?;
             }
+            Box::pin(require_own_secrets(services, user, original, &parameters, &tasks)).await?;
         }
         context.server.acting_team = acting::current(services, original).await?.context.server.acting_team.clone();
         request.unchanged = request.parameters.keys().filter(|name| !changed.contains(*name)).cloned().collect();
@@ -123,6 +126,38 @@ impl Rerun<'_> {
         });
         Ok(ExecutionRequest { origin: Origin::Rerun { is_validated }, context, delay, id, ..request })
     }
+}
+
+/// Fails if a user who has only a share would reuse the secrets that another user, a rule or a workflow has supplied.
+async fn require_own_secrets(
+    services: &Services,
+    user: &str,
+    original: &Execution,
+    given: &Object,
+    tasks: &[String],
+) -> Result<()> {
+    let is_own = original.user() == Some(user) && original.parent.is_none() && original.cause.is_none();
+    let Some(rights) = services.rbac.rights().filter(|_| !is_own) else { return Ok(()) };
+    if !rights.has_only_by_share(Principal::parse(user), &original.action).await? {
+        return Ok(());
+    }
+    if !tasks.is_empty() && original.secrets.is_some() {
+        return Err(Denial::SharedContinuation.into());
+    }
+    let plan = Plan::of_execution(services, original).await?;
+    // Earlier releases stored secret parameters without masks.
+    let schemas = [Some(&plan.action.parameters), Some(&plan.runner.runner_parameters)];
+    let hidden = mask::hide_stored(original, schemas).unwrap_or_default();
+    let mut names = Vec::new();
+    for (name, value) in &*secrets::parameters(services, original)? {
+        let shown = hidden.get(name).or_else(|| original.parameters.get(name));
+        // The action supplies an immutable parameter to every run.
+        let is_fixed = plan.parameters.get(name).is_some_and(|schema| schema["immutable"] == true);
+        if !value.is_null() && shown != Some(value) && !is_fixed && !given.contains_key(name) {
+            names.push(format!("\"{name}\""));
+        }
+    }
+    if names.is_empty() { Ok(()) } else { Err(Denial::SharedSecrets { names: names.join(", ") }.into()) }
 }
 
 /// Refuses a re-run that could only fail, so that it leaves no execution and raises no alert.
