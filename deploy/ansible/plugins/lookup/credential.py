@@ -1,9 +1,11 @@
 """Lookup `credential`: keys and certificates that are created once and kept on the controller."""
 
 import fcntl
+import hashlib
 import ipaddress
 import os
 from datetime import datetime, timedelta, timezone
+from typing import NamedTuple
 
 from ansible.plugins.lookup import LookupBase
 from cryptography import x509
@@ -17,6 +19,7 @@ name: credential
 short_description: Keys and certificates that are created once and kept on the controller
 description:
   - The servers have an authority of their own, so that their certificates don't admit anyone to the nodes' cluster.
+  - The load balancers have another, which clients trust.
   - The files may be encrypted with ansible-vault.
 options:
   _terms:
@@ -24,6 +27,8 @@ options:
       - The directory, then what to return.
       - V(authority) is the certificate of the servers' authority.
       - V(server), followed by an address, is that host's certificate with its key.
+      - V(loadbalancer_authority) is the certificate of the load balancers' authority.
+      - V(loadbalancer), followed by addresses, is the certificate for all of them with its key.
       - V(ssh) is a private key for remote actions.
     required: true
 """
@@ -39,10 +44,16 @@ _raw:
   elements: str
 """
 
-AUTHORITY_NAME = "Authority of Squall's servers"
+# By the directory of their files.
+AUTHORITY_NAMES = {"servers": "Authority of Squall's servers", "loadbalancer": "Authority of Squall's load balancers"}
 AUTHORITY_VALIDITY = timedelta(days=30 * 365)
 SERVER_VALIDITY = timedelta(days=10 * 365)
 CLOCK_SKEW = timedelta(days=1)
+
+
+class Authority(NamedTuple):
+    name: str
+    key: ec.EllipticCurvePrivateKey
 
 
 def private_text(key, form=formats.PrivateFormat.PKCS8):
@@ -59,20 +70,20 @@ def sign(name, key, authority, validity, extensions):
     builder = (
         x509.CertificateBuilder()
         .subject_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name[:64])]))
-        .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, AUTHORITY_NAME)]))
+        .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, authority.name)]))
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
         .not_valid_before(now - CLOCK_SKEW)
         .not_valid_after(now + validity)
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), False)
-        .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(authority.public_key()), False)
+        .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(authority.key.public_key()), False)
     )
     for extension, critical in extensions:
         builder = builder.add_extension(extension, critical)
-    return builder.sign(authority, hashes.SHA256()).public_bytes(formats.Encoding.PEM)
+    return builder.sign(authority.key, hashes.SHA256()).public_bytes(formats.Encoding.PEM)
 
 
-def authority_certificate(key):
+def authority_certificate(authority):
     unused = ("content_commitment", "key_encipherment", "data_encipherment", "key_agreement")
     usage = x509.KeyUsage(
         digital_signature=True,
@@ -82,7 +93,8 @@ def authority_certificate(key):
         decipher_only=False,
         **dict.fromkeys(unused, False),
     )
-    return sign(AUTHORITY_NAME, key, key, AUTHORITY_VALIDITY, [(x509.BasicConstraints(True, 0), True), (usage, True)])
+    extensions = [(x509.BasicConstraints(True, 0), True), (usage, True)]
+    return sign(authority.name, authority.key, authority, AUTHORITY_VALIDITY, extensions)
 
 
 def alternative_name(address):
@@ -92,12 +104,12 @@ def alternative_name(address):
         return x509.DNSName(address)
 
 
-def server_certificate(address, authority):
+def server_certificate(addresses, authority):
     key = new_key()
-    names = x509.SubjectAlternativeName([alternative_name(address), alternative_name("127.0.0.1")])
+    names = x509.SubjectAlternativeName([alternative_name(address) for address in addresses])
     # Members are also each other's clients.
     usage = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH])
-    return sign(address, key, authority, SERVER_VALIDITY, [(names, False), (usage, False)]) + private_text(key)
+    return sign(addresses[0], key, authority, SERVER_VALIDITY, [(names, False), (usage, False)]) + private_text(key)
 
 
 def ssh_key():
@@ -121,15 +133,25 @@ class LookupModule(LookupBase):
             self._loader.cleanup_tmp_file(decrypted)
 
     def run(self, terms, variables=None, **kwargs):
-        directory, kind, address = self._loader.path_dwim(terms[0]), terms[1], str(terms[-1])
+        directory, kind, addresses = self._loader.path_dwim(terms[0]), terms[1], [str(term) for term in terms[2:]]
+        # Other addresses need another certificate.
+        digest = hashlib.sha256(" ".join(sorted(addresses)).encode()).hexdigest()[:16]
 
-        def authority():
-            text = self.kept(f"{directory}/servers/ca.key", lambda: private_text(new_key()))
-            return formats.load_pem_private_key(text, None)
+        def authority(owner):
+            text = self.kept(f"{directory}/{owner}/ca.key", lambda: private_text(new_key()))
+            return Authority(AUTHORITY_NAMES[owner], formats.load_pem_private_key(text, None))
 
         name, create = {
-            "authority": ("servers/ca.pem", lambda: authority_certificate(authority())),
-            "server": (f"servers/hosts/{address}.pem", lambda: server_certificate(address, authority())),
+            "authority": ("servers/ca.pem", lambda: authority_certificate(authority("servers"))),
+            "server": (
+                f"servers/hosts/{terms[-1]}.pem",
+                lambda: server_certificate([*addresses, "127.0.0.1"], authority("servers")),
+            ),
+            "loadbalancer_authority": ("loadbalancer/ca.pem", lambda: authority_certificate(authority("loadbalancer"))),
+            "loadbalancer": (
+                f"loadbalancer/issued/{digest}.pem",
+                lambda: server_certificate(addresses, authority("loadbalancer")),
+            ),
             "ssh": ("ssh-key", ssh_key),
         }[kind]
         os.makedirs(directory, mode=0o700, exist_ok=True)

@@ -14,7 +14,7 @@
   ansible.builtin.include_tasks: api_key.yml
   when: chatops_creates_api_key and chatops_api_key_file is not exists and not ansible_check_mode
 
-- name: Read the certificates that the load balancers have signed themselves
+- name: Read the load balancers' certificates, which may be self-signed
   ansible.builtin.command: openssl x509 -in /etc/ssl/squall.pem
   delegate_to: "{{ item }}"
   loop: "{{ groups['loadbalancer'] | default([]) }}"
@@ -35,7 +35,7 @@
         content: |
           ["hubot-help", "hubot-stackstorm"]
       - path: "{{ chatops_dir }}/squall.pem"
-        content: "{{ chatops_certificate.results | default([]) | map(attribute='stdout', default='') | join('\n') }}\n"
+        content: "{{ chatops_trusted_certificates | join('\n') }}\n"
   notify: Restart the bot
 
 # The file at the end says that it succeeded, and for which packages.

@@ -24,6 +24,9 @@ chatops_api_key_file: "{{ squall_secrets_dir }}/chatops-api-key"
 chatops_api_key: "{{ lookup('ansible.builtin.file', chatops_api_key_file, errors='ignore') if chatops_creates_api_key else st2chatops_st2_api_key }}"
 
 chatops_trusts_loadbalancer: "{{ groups['loadbalancer'] | default([]) | length > 0 and st2web_ssl_certificate | length == 0 }}"
+chatops_trusted_certificates: >-
+  {{ [squall_loadbalancer_authority] + chatops_certificate.results | map(attribute='stdout', default='') | unique | list
+     if chatops_trusts_loadbalancer else [] }}
 chatops_settings: >-
   {{ chatops_squall
      | combine({'NODE_EXTRA_CA_CERTS': chatops_dir ~ '/squall.pem'} if chatops_trusts_loadbalancer else {})

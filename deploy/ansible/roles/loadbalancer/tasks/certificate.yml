@@ -9,25 +9,41 @@
   notify: Reload the load balancer
   when: st2web_ssl_certificate | length > 0
 
-- name: Check that the certificate names the virtual address
-  ansible.builtin.command: openssl x509 -in {{ loadbalancer_certificate }} -noout -checkip {{ loadbalancer_virtual_address }}
-  register: loadbalancer_named
-  changed_when: false
-  failed_when: false
-  check_mode: false
-  when: st2web_ssl_certificate | length == 0 and loadbalancer_virtual_address | length > 0
-
-- name: Sign a certificate if none is given
-  ansible.builtin.shell: |
-    set -e
-    umask 077
-    cd "$(mktemp -d)"
-    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 -subj '/CN={{ squall_address }}' \
-        -addext 'subjectAltName={{ loadbalancer_names | join(',') }}' \
-        -keyout key.pem -out cert.pem
-    cat cert.pem key.pem > {{ loadbalancer_certificate }}
-    rm -r "$PWD"
-  args:
-    creates: "{{ omit if 'NOT match' in loadbalancer_named.stdout | default('') else loadbalancer_certificate }}"
+- name: Issue a certificate if none is given
   when: st2web_ssl_certificate | length == 0
-  notify: Reload the load balancer
+  vars:
+    # Clients may trust only that certificate. It is of no use to them if it doesn't name the virtual address.
+    loadbalancer_keeps_certificate: >-
+      {{ 'other issuer' in loadbalancer_present.stdout and 'NOT match' not in loadbalancer_present.stdout
+         and not loadbalancer_replace_certificate | bool }}
+  block:
+    - name: Examine the present certificate
+      ansible.builtin.shell:
+        cmd: |
+          [ -s {{ loadbalancer_certificate }} ] || exit 0
+          openssl verify -no_check_time -trusted /dev/stdin {{ loadbalancer_certificate }} || echo other issuer
+          {% if loadbalancer_virtual_address %}
+          openssl x509 -in {{ loadbalancer_certificate }} -noout -checkip {{ loadbalancer_virtual_address }} || true
+          {% endif %}
+        stdin: "{{ squall_loadbalancer_authority }}"
+      register: loadbalancer_present
+      changed_when: false
+      check_mode: false
+
+    - name: Write the load balancers' shared certificate with its key
+      squall.squall.files:
+        files:
+          - path: "{{ loadbalancer_certificate }}"
+            content: "{{ lookup('squall.squall.credential', squall_secrets_dir, 'loadbalancer', *loadbalancer_names) }}"
+            mode: "0600"
+      no_log: true
+      notify: Reload the load balancer
+      when: not loadbalancer_keeps_certificate
+
+    - name: Warn of a certificate that changes with a failover
+      ansible.builtin.debug:
+        msg: >-
+          WARNING: This load balancer keeps its own certificate, so clients may see another one after a failover. Make them
+          trust {{ squall_secrets_dir }}/loadbalancer/ca.pem too, then run renew_certificates with
+          -e loadbalancer_replace_certificate=true.
+      when: loadbalancer_keeps_certificate and groups['loadbalancer'] | default([]) | length > 1

@@ -37,6 +37,8 @@ squall_port: 8080
 squall_cluster_port: 7300
 # Longest time in seconds until a started node must be ready.
 squall_start_timeout: 120
+# Longest time in seconds until each server must have all its members, at the end of a playbook.
+squall_members_timeout: 300
 
 # An administrator. Without a password, the node creates the user st2admin with the password in
 # /var/lib/squall/admin-password.
@@ -100,11 +102,15 @@ postgresql_password: "{{ lookup('ansible.builtin.password', squall_secrets_dir ~
 # The rest applies to three or more hosts, which Patroni manages.
 postgresql_replication_password: >-
   {{ lookup('ansible.builtin.password', squall_secrets_dir ~ '/postgresql-replication', length=32, chars=['ascii_letters', 'digits']) }}
+# The write-ahead log that the primary keeps for standbys. One that falls further behind copies the database again.
+postgresql_standby_wal_size: 2GB
 patroni_port: 8008
 # Longest time in seconds until a new standby must have copied the database.
 patroni_start_timeout: 600
 etcd_port: 2379
 etcd_peer_port: 2380
+# Serves only etcd's health and metrics, without TLS. The nodes check the members there.
+etcd_health_port: 2381
 
 # --- Redis or ZooKeeper (groups redis, zookeeper) -------------------------------------------------------------------
 # Only needed if the nodes shall not decide about concurrency policies themselves.
@@ -129,9 +135,11 @@ loadbalancer_url: >-
   or (squall_address if 'loadbalancer' in group_names
   else squall_addresses[groups['loadbalancer'] | default(groups['squall'], true) | first])
   }}{{ '' if loadbalancer_https_port == 443 else ':' ~ loadbalancer_https_port }}
-# The certificate with its chain, and its key, as texts. Without them, the host gets a certificate that it signed.
+# The certificate with its chain, and its key, as texts. Without them, an authority in squall_secrets_dir issues one.
 st2web_ssl_certificate: ""
 st2web_ssl_certificate_key: ""
+# Replace a certificate that this authority didn't issue, such as the self-signed one of releases before 0.4.0.
+loadbalancer_replace_certificate: false
 
 # --- Chat bot (group chatops) ---------------------------------------------------------------------------------------
 # The bot's API key. Without one, the playbook creates it.
@@ -151,6 +159,9 @@ st2chatops_url: >-
 # --- Shared by the roles; not settings ------------------------------------------------------------------------------
 squall_servers_dir: /etc/squall-servers
 squall_server_certificate: "{{ lookup('squall.squall.credential', squall_secrets_dir, 'server', squall_address) }}"
+squall_loadbalancer_authority: "{{ lookup('squall.squall.credential', squall_secrets_dir, 'loadbalancer_authority') }}"
+# The hosts that are still in the inventory, but leave their clusters in this run.
+squall_removed_hosts: []
 # off, switching, preferred or required.
 squall_tls_stage: "{{ squall_state.tls }}"
 # The address at which a host reaches its own node.
