@@ -67,15 +67,28 @@
         quiet: true
       run_once: true
 
-    - name: Check that the files to install are on the controller
+    - name: Check that MongoDB's archive is on the controller
       ansible.builtin.assert:
-        that:
-          - not squall_packages_dir or squall_packages_dir is directory or (squall_operation == 'install' and host_survey.found.version != '')
-          - not mongodb_archive or '://' in mongodb_archive or mongodb_archive is file or 'mongodb' not in group_names or host_survey.found.in_cluster
-        fail_msg: Nothing was changed. What squall_packages_dir or mongodb_archive names doesn't exist.
+        that: not mongodb_archive or '://' in mongodb_archive or mongodb_archive is file or host_survey.found.in_cluster
+        fail_msg: "Nothing was changed. The file that mongodb_archive names doesn't exist: {{ mongodb_archive }}"
         quiet: true
       any_errors_fatal: true
-      when: squall_operation in ['install', 'upgrade'] and group_names | intersect(['squall', 'mongodb']) | length > 0
+      when: squall_operation in ['install', 'upgrade'] and 'mongodb' in group_names
+
+    - name: Check that Squall's packages are available
+      ansible.builtin.import_role:
+        name: squall.squall.node
+        tasks_from: preflight
+      any_errors_fatal: true
+      when:
+        - squall_operation in ['install', 'upgrade'] and 'squall' in group_names
+        - squall_operation == 'upgrade' or squall_version != 'present' or host_survey.found.version == ''
+
+    - name: Check Patroni's version
+      ansible.builtin.import_role:
+        name: squall.squall.postgresql
+        tasks_from: preflight
+      when: squall_operation == 'install' and 'postgresql' in group_names and squall_state.postgresql_replicated
 
     - name: Group the hosts that answer
       ansible.builtin.group_by:

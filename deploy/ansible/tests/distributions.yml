@@ -1,5 +1,5 @@
 ---
-# Checks what the roles do on distributions that the lab can't boot. The facts are made up, SELinux's commands are
+# Checks what the roles do on distributions that the lab can't boot. The facts are made up, their commands are
 # stand-ins, and files go into a temporary directory. scripts/lint-ansible.sh runs this.
 - name: Check the choices for other distributions
   hosts: localhost
@@ -27,7 +27,7 @@
         state: directory
       register: scratch
 
-    - name: Run tasks as on Rocky Linux 9
+    - name: Run tasks as on other distributions
       vars:
         ansible_facts: { os_family: RedHat, distribution_major_version: "9" }
       environment:
@@ -36,7 +36,7 @@
         ansible.builtin.yum_repository:
           reposdir: "{{ scratch.path }}"
       block:
-        - name: Write the stand-ins for SELinux's commands
+        - name: Write the stand-ins for their commands
           ansible.builtin.copy:
             dest: "{{ scratch.path }}/{{ item.key }}"
             content: "#!/bin/sh\ncd {{ scratch.path }}\n{{ item.value }}\n"
@@ -44,6 +44,17 @@
           with_dict:
             getsebool: if grep -qs "$1" calls; then echo "$1 --> on"; else echo "$1 --> off"; fi
             setsebool: echo "$*" >>calls
+            apt-cache: "printf 'patroni:\\n  Installed: (none)\\n  Candidate: 2.1.3-1\\n'"
+
+        - name: Check an old Patroni
+          ansible.builtin.include_role:
+            name: squall.squall.postgresql
+            tasks_from: preflight
+
+        - name: It caused a warning
+          ansible.builtin.assert:
+            that: "'Patroni 2.1.3 has no failsafe mode' in postgresql_patroni_warning.msg"
+            quiet: true
 
         - name: Configure SELinux, for nginx twice
           ansible.builtin.include_role:

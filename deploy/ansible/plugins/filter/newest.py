@@ -15,6 +15,9 @@ options:
     description: A pattern with C(*).
     type: str
     required: true
+  default:
+    description: The result if no file matches. Without it, that is an error.
+    type: str
 """
 
 EXAMPLES = """
@@ -33,13 +36,13 @@ def version(path):
     return [int(part) if part.isdigit() else part for part in re.split(r"(\d+)", path)]
 
 
-def newest(pattern):
+def newest(pattern, default=None):
     """Returns the path."""
     # In `squall-*.rpm`, the version begins with a digit: `squall-cli-0.1.0` is another package.
     paths = glob.glob(pattern.replace("*", "[0-9]*", 1))
-    if not paths:
+    if not paths and default is None:
         raise AnsibleFilterError(f"No file matches {pattern}")
-    return max(paths, key=version)
+    return max(paths, key=version, default=default)
 
 
 class FilterModule:

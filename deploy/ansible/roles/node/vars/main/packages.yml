@@ -15,9 +15,9 @@ node_package_query_debian: >-
 node_package_query_redhat: >-
   rpm --query --queryformat 'ii %{NAME}-%{VERSION}-%{RELEASE}.%{ARCH}.rpm ' squall-cli squall
 node_is_installed: "{{ node_installed.stdout.split() | select('equalto', 'ii') | length == 2 }}"
-node_package_files: >-
-  {{ [node_packages_dir ~ '/squall-cli', node_packages_dir ~ '/squall']
-     | product([node_package_suffix]) | map('join') | map('squall.squall.newest') | list }}
+node_package_patterns: >-
+  {{ [node_packages_dir ~ '/squall-cli', node_packages_dir ~ '/squall'] | product([node_package_suffix]) | map('join') | list }}
+node_package_files: "{{ node_package_patterns | map('squall.squall.newest') | list }}"
 node_package_suffix: >-
   {{ '-' ~ node_package_version ~ '-*.' ~ ansible_facts['architecture'] ~ '.rpm' if node_is_redhat
      else '_' ~ node_package_version ~ '_' ~ ('arm64' if ansible_facts['architecture'] == 'aarch64' else 'amd64') ~ '.deb' }}
