@@ -31,6 +31,26 @@
     state: started
     enabled: true
 
+- name: Install the timer that rebuilds a standby that can't catch up
+  squall.squall.files:
+    files:
+      - path: /usr/local/sbin/squall-rebuild-standby
+        content: "{{ lookup('ansible.builtin.file', 'rebuild_standby.py', rstrip=false) }}"
+        mode: "0755"
+      - path: /etc/systemd/system/squall-rebuild-standby.service
+        content: "{{ lookup('ansible.builtin.file', 'squall-rebuild-standby.service', rstrip=false) }}"
+      - path: /etc/systemd/system/squall-rebuild-standby.timer
+        content: "{{ lookup('ansible.builtin.file', 'squall-rebuild-standby.timer', rstrip=false) }}"
+  register: postgresql_timer_files
+
+- name: Start the timer
+  ansible.builtin.systemd_service:
+    name: squall-rebuild-standby.timer
+    state: started
+    enabled: true
+    daemon_reload: "{{ postgresql_timer_files is changed }}"
+  when: not (ansible_check_mode and postgresql_timer_files is changed)
+
 - name: Wait for the primary and its standbys
   squall.squall.patroni_member: &member
     name: "{{ inventory_hostname }}"

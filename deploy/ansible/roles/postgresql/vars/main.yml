@@ -29,6 +29,13 @@ postgresql_patroni_settings:
   # A primary whose server has crashed gets this many seconds to recover.
   master_start_timeout: 20
   postgresql:
+    # A former primary that can't be rewound copies the database again.
+    remove_data_directory_on_rewind_failure: true
     parameters:
-      # What a standby can catch up with after an absence.
-      wal_keep_size: 2GB
+      # Patroni drops the replication slot of an absent standby, so the first applies to it. The second applies to a
+      # standby that is present, but stuck.
+      wal_keep_size: "{{ postgresql_standby_wal_size }}"
+      max_slot_wal_keep_size: "{{ postgresql_standby_wal_size }}"
+      # Milliseconds. To enforce that limit, a checkpoint waits for the standby's connection to close. If the standby has
+      # stopped reading, only this timeout closes it.
+      tcp_user_timeout: 60000
