@@ -76,3 +76,6 @@
   gather_facts: false
   roles:
     - squall.squall.chatops
+
+- name: Check that each server has all its members
+  ansible.builtin.import_playbook: check_members.yml

@@ -58,6 +58,9 @@
         - { group: chatops, service: st2chatops }
       loop_control:
         label: "{{ item.service }}"
+      register: squall_stopped
+      # An empty machine may already have taken the address.
+      failed_when: squall_stopped is failed and 'Could not find the requested service' not in squall_stopped.msg
       when: item.group in group_names and item.installed | default(true)
 
     - name: Set PostgreSQL's data aside
@@ -99,19 +102,15 @@
   hosts: "rabbitmq:&squall_up:!{{ node | default('all') }}"
   become: true
   gather_facts: false
-  roles:
-    - squall.squall.settings
+  any_errors_fatal: true
+  vars:
+    squall_removed_hosts: ["{{ node }}"]
   tasks:
     - name: Remove the member
-      ansible.builtin.command: rabbitmqctl forget_cluster_node rabbit@{{ squall_addresses[node] }}
-      register: rabbitmq_forgotten
-      changed_when: rabbitmq_forgotten.rc == 0
-      failed_when: rabbitmq_forgotten.rc != 0 and rabbitmq_forgotten.stderr is not search('not_a_cluster_node|not in the cluster')
-      # The others take a while to notice a lost member.
-      until: rabbitmq_forgotten is not failed
-      retries: 12
+      ansible.builtin.include_role:
+        name: squall.squall.rabbitmq
+        tasks_from: forget
       when: node in groups['rabbitmq']
-      run_once: true
 
 - name: Remove the member from MongoDB's replica set
   hosts: "mongodb:&squall_up:!{{ node | default('all') }}"
@@ -143,3 +142,8 @@
         name: squall.squall.postgresql
         tasks_from: forget
       when: node in groups['postgresql'] and squall_state.with_patroni | length > 0
+
+- name: Check that each server has all its members
+  ansible.builtin.import_playbook: check_members.yml
+  vars:
+    squall_removed_hosts: ["{{ node | default('') }}"]

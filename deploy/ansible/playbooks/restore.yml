@@ -135,3 +135,6 @@
       ansible.builtin.command: squall cluster cordon {{ squall_node_name | quote }}
       changed_when: true
       when: squall_restores_dumps and host_survey.found.cordoned
+
+- name: Check that each server has all its members
+  ansible.builtin.import_playbook: check_members.yml

@@ -67,6 +67,7 @@ def installation(surveys, groups, tls):
         "postgresql_replicated": bool(patroni) or len(groups.get("postgresql", [])) >= 3,
         "postgresql_on_debian": all(up[name]["is_debian"] for name in groups.get("postgresql", []) if name in up),
         "with_patroni": patroni,
+        "etcd_serves_health": bool(having("postgresql", "etcd_serves_health")),
         "with_databases": having("postgresql", "has_databases"),
     }
 

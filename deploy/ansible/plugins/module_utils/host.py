@@ -6,6 +6,11 @@ import urllib.request
 
 SERVERS_DIR = "/etc/squall-servers"
 AUTHORITY = f"{SERVERS_DIR}/ca.pem"
+ETCD_LOG_DIR = "/var/lib/etcd/squall/member/wal"
+
+
+class NotYetError(Exception):
+    """The condition that a module is waiting for doesn't hold yet."""
 
 
 def read(path):
@@ -47,6 +52,13 @@ def run_patiently(module, command, seconds):
         if result[0] == 0 or time.monotonic() > deadline:
             return result
         time.sleep(1)
+
+
+def etcdctl_command(endpoints, *arguments):
+    """Returns the command line with which this host calls members of etcd."""
+    identity = f"{SERVERS_DIR}/etcd.pem"
+    command = ["env", "ETCDCTL_API=3", "etcdctl", f"--endpoints={','.join(endpoints)}", "--write-out=json"]
+    return [*command, f"--cacert={AUTHORITY}", f"--cert={identity}", f"--key={identity}", *arguments]
 
 
 def mongodb_tls():

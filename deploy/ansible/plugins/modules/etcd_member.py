@@ -5,7 +5,7 @@ import json
 import os
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.squall.squall.plugins.module_utils.host import AUTHORITY, SERVERS_DIR, run_patiently
+from ansible_collections.squall.squall.plugins.module_utils.host import ETCD_LOG_DIR, SERVERS_DIR, etcdctl_command, run_patiently
 
 DOCUMENTATION = """
 module: etcd_member
@@ -51,16 +51,13 @@ EXAMPLES = """
 
 RETURN = ""
 
-LOG_DIR = "/var/lib/etcd/squall/member/wal"
 JOIN_SETTINGS = f"{SERVERS_DIR}/etcd-join.env"
 # Seconds. etcd refuses changes until its members have been connected for a while.
 TIMEOUT = 120
 
 
 def etcdctl(module, endpoints, *arguments):
-    identity = f"{SERVERS_DIR}/etcd.pem"
-    command = ["etcdctl", f"--endpoints={','.join(endpoints)}", "--write-out=json", "--command-timeout=20s"]
-    command += [f"--cacert={AUTHORITY}", f"--cert={identity}", f"--key={identity}", *arguments]
+    command = etcdctl_command(endpoints, "--command-timeout=20s", *arguments)
     code, output, errors = run_patiently(module, command, TIMEOUT)
     if code != 0:
         module.fail_json(msg=f"etcdctl {' '.join(arguments)} failed: {errors.strip()}")
@@ -98,12 +95,11 @@ def main():
         },
         supports_check_mode=True,
     )
-    module.run_command_environ_update = {"ETCDCTL_API": "3"}
     name, state, endpoints = (module.params[key] for key in ("name", "state", "endpoints"))
     others = [url for member, url in endpoints.items() if member != name]
     if state == "absent":
         module.exit_json(changed=remove(module, others))
-    joins = not module.params["founding"] and not os.path.exists(LOG_DIR)
+    joins = not module.params["founding"] and not os.path.exists(ETCD_LOG_DIR)
     changed = joins or state == "restarted"
     if not module.check_mode:
         if joins:

@@ -1,13 +1,11 @@
 #!/usr/bin/python
 """Waits until this host's PostgreSQL takes part in its Patroni cluster."""
 
-import http.client
-import json
-import ssl
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.squall.squall.plugins.module_utils.host import AUTHORITY, SERVERS_DIR
+from ansible_collections.squall.squall.plugins.module_utils.host import NotYetError
+from ansible_collections.squall.squall.plugins.module_utils.patroni import call, replication
 
 DOCUMENTATION = """
 module: patroni_member
@@ -49,24 +47,6 @@ EXAMPLES = """
 RETURN = ""
 
 
-class NotYetError(Exception):
-    """What the module is waiting for."""
-
-
-def call(address, path, method="GET", body=None):
-    context = ssl.create_default_context(cafile=AUTHORITY)
-    context.load_cert_chain(f"{SERVERS_DIR}/postgresql.pem")
-    connection = http.client.HTTPSConnection(address, context=context, timeout=15)
-    try:
-        connection.request(method, path, body and json.dumps(body))
-        response = connection.getresponse()
-        if response.status != http.client.OK:
-            raise NotYetError(f"{address}{path} answers {response.status}")
-        return json.load(response)
-    finally:
-        connection.close()
-
-
 def contains(present, wanted):
     if isinstance(present, dict) and isinstance(wanted, dict):
         return all(contains(present.get(key), value) for key, value in wanted.items())
@@ -76,15 +56,9 @@ def contains(present, wanted):
 def converge(module, changes):
     """Raises an error until the cluster is as it should be. Appends the settings that it applies to `changes`."""
     name, address, settings = (module.params[key] for key in ("name", "address", "settings"))
-    by_role = {member["role"]: member for member in call(address, "/cluster")["members"]}
-    if "leader" not in by_role:
-        raise NotYetError("there is no primary")
-    standbys = call(by_role["leader"]["api_url"].split("/")[2], "/primary").get("replication", [])
-    streaming = [standby["application_name"] for standby in standbys if standby["state"] == "streaming"]
-    is_primary = by_role["leader"]["name"] == name
-    if not is_primary and name not in streaming:
+    working, has_standby = replication(address)
+    if name not in working:
         raise NotYetError(f"the primary doesn't stream to {name}")
-    has_standby = by_role.get("sync_standby", {}).get("name") in streaming
     # Until the first standby has its copy, strict mode would stop all commits.
     wanted = {key: value for key, value in settings.items() if has_standby or key != "synchronous_mode_strict"}
     if not contains(call(address, "/config"), wanted):
@@ -112,7 +86,7 @@ def main():
         try:
             converge(module, changes)
             module.exit_json(changed=bool(changes) or module.params["restart"])
-        except (NotYetError, OSError, http.client.HTTPException) as error:
+        except NotYetError as error:
             if time.monotonic() > deadline:
                 module.fail_json(msg=f"PostgreSQL isn't ready: {error}. See `journalctl -u patroni`")
         time.sleep(1)

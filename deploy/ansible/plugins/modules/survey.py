@@ -6,7 +6,7 @@ import os
 import re
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.squall.squall.plugins.module_utils.host import SERVERS_DIR, health, read
+from ansible_collections.squall.squall.plugins.module_utils.host import ETCD_LOG_DIR, SERVERS_DIR, health, read
 
 DOCUMENTATION = """
 module: survey
@@ -80,6 +80,8 @@ def main():
         "tls": (read(f"{SERVERS_DIR}/tls") or "").strip(),
         "mongodb_sends_tls": "preferTLS" in mongodb or "requireTLS" in mongodb,
         "has_patroni": bool(managed("/etc/patroni/config.yml")),
+        "has_etcd_data": os.path.exists(ETCD_LOG_DIR),
+        "etcd_serves_health": "ETCD_LISTEN_METRICS_URLS" in managed("/etc/default/etcd"),
         "has_databases": bool(data_dir) and len(glob.glob(f"{data_dir}/base/[0-9]*")) > BUILT_IN_DATABASES,
         "postgresql_data_dir": data_dir,
     }

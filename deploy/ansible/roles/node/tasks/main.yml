@@ -43,6 +43,13 @@
   check_mode: false
   when: node_balancers | length > 0
 
+- name: Ask for the installed version
+  ansible.builtin.command: squall --version
+  register: node_version
+  changed_when: false
+  check_mode: false
+  when: squall_state.postgresql_replicated
+
 - name: Configure the node
   squall.squall.files:
     files:

@@ -18,7 +18,7 @@
 - name: Start the members of etcd, except for those that have yet to join
   ansible.builtin.systemd_service:
     name: etcd
-    state: "{{ 'started' if postgresql_is_member or not squall_state.with_patroni else omit }}"
+    state: "{{ 'started' if host_survey.found.has_etcd_data or not squall_state.with_patroni else omit }}"
     enabled: true
     no_block: true
     daemon_reload: "{{ postgresql_etcd_files is changed }}"

@@ -48,29 +48,19 @@
     read_by: rabbitmq-server
   notify: Restart RabbitMQ
 
-- name: Take the place of a lost member
-  ansible.builtin.include_tasks: replace.yml
-  when: rabbitmq_running | length > 0 and inventory_hostname not in rabbitmq_running
-
-- name: Start the first member
+- name: Start the server when the machine starts
   ansible.builtin.systemd_service:
     name: rabbitmq-server
-    state: started
     enabled: true
-  when: inventory_hostname == groups['rabbitmq'][0]
 
-- name: Start the others, which join it
-  ansible.builtin.systemd_service:
-    name: rabbitmq-server
-    state: started
-    enabled: true
-  when: inventory_hostname != groups['rabbitmq'][0]
+- name: Start the existing members
+  ansible.builtin.import_tasks: resume.yml
 
-# Queues keep to the members that they had.
-- name: Give a member that joined a running cluster copies of the queues
-  ansible.builtin.shell:
-    cmd: rabbitmq-queues grow rabbit@{{ squall_address }} all && rm /etc/rabbitmq/lacks-queues
-    removes: /etc/rabbitmq/lacks-queues
+- name: Let new and damaged members join, one after the other
+  squall.squall.rabbitmq_member:
+    address: "{{ squall_address }}"
+    members: "{{ rabbitmq_members }}"
+    founding: "{{ ansible_play_hosts | map('extract', hostvars, ['rabbitmq_resumed', 'has_data']) is not any }}"
   throttle: 1
 
 # Last, because a restart leaves no majority while a member is missing.

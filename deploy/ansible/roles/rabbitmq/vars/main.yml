@@ -1,4 +1,5 @@
 ---
+rabbitmq_members: "{{ groups['rabbitmq'] | reject('in', squall_removed_hosts) | map('extract', squall_addresses) | list }}"
 # The members whose server ran before.
 rabbitmq_running: >-
   {{ groups['rabbitmq'] | select('in', ansible_play_hosts) | map('extract', hostvars) | selectattr('host_services', 'defined')

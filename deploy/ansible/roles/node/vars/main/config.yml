@@ -25,6 +25,7 @@ node_config: >-
      | combine(node_config_cluster if node_in_cluster else {}, recursive=true)
      | combine(node_config_bootstrap if node_in_cluster else {}, recursive=true)
      | combine(node_config_tls if node_uses_tls else {}, recursive=true)
+     | combine(node_config_etcd if node_checks_etcd else {}, recursive=true)
      | combine(node_config_coordinator, recursive=true)
      | combine({} if squall_pack_configs is none else {'content': {'configs_dir': node_config_dir ~ '/configs'}}, recursive=true)
      | combine({} if squall_pack_overrides is none else {'content': {'overrides_dir': node_config_dir ~ '/overrides'}}, recursive=true)
@@ -88,6 +89,14 @@ node_sections: { mongodb: store, rabbitmq: bus, postgresql: workflow }
 node_config_tls: >-
   {{ dict(groups | dict2items | selectattr('value') | map(attribute='key') | select('in', node_sections) | sort
      | map('extract', node_sections) | product([{'tls': {'ca_file': squall_servers_dir ~ '/ca.pem'}}])) }}
+
+# Earlier releases reject the key, and `upgrade` doesn't configure etcd.
+node_checks_etcd: >-
+  {{ squall_state.postgresql_replicated and node_version.stdout | regex_search('[0-9]+[.][0-9]+[.][0-9]+') is version('0.4.0', '>=')
+     and (squall_state.etcd_serves_health or hostvars[groups['postgresql'][0]].postgresql_etcd_files is defined) }}
+node_config_etcd:
+  workflow:
+    etcd_urls: "{{ ['http://'] | product(groups['postgresql'] | map('extract', squall_addresses), [':' ~ etcd_health_port]) | map('join') | list }}"
 
 # Ansible before 2.19 would make a text of the number if it were a template of its own.
 node_config_bootstrap: "{{ {'cluster': {'bootstrap_expect': node_peers | length}} }}"
