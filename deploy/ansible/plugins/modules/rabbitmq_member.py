@@ -3,6 +3,7 @@
 
 import os
 import time
+from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.squall.squall.plugins.module_utils.host import NotYetError
@@ -117,9 +118,6 @@ class Member:
     def has_data(self):
         return os.path.isdir(self.data_dir)
 
-    def is_stopped(self):
-        return self.has_data() and not self.service.is_running()
-
     def is_majority(self, cluster):
         return 2 * len(cluster.running) > len(self.all)
 
@@ -146,28 +144,37 @@ class Member:
         raise NotYetError(f"`{' '.join(command)}` had no effect: {reason.strip()}")
 
     def resume(self):
-        if not self.is_stopped():
+        if self.service.is_running() or not self.has_data():
             return False
         # One that is still booting may have read an earlier configuration.
         self.service.restart(BOOT_GRACE_PERIOD)
         return True
 
     def unblock(self):
-        if not self.is_stopped():
+        if not self.service.is_changing():
             return False
         # Only the first broker is forced, and the others copy its tables. Brokers that use Khepri reject the command:
         # they boot as soon as they are a majority.
         if self.name not in self.others().members and self.module.run_command(["rabbitmqctl", "force_boot"])[0] == 0:
             self.service.restart(BOOT_TIMEOUT)
+            # If the broker failed for another reason, a later start must not be forced.
+            Path(self.data_dir, "force_load").unlink(missing_ok=True)
         else:
             self.service.settle(BOOT_TIMEOUT)
         return True
 
-    def forget(self, cluster):
-        """Removes the member from a cluster and its queues. The others take a while to notice that it has stopped."""
-        if not cluster.running - {self.name}:
-            raise NotYetError("no other broker is running")
-        peer = min(cluster.running - {self.name})
+    def await_peer(self):
+        """Returns another running broker. Right after the loss of a member, none may answer."""
+        deadline = time.monotonic() + CHANGE_TIMEOUT
+        while not (peers := self.others().running - {self.name}):
+            if time.monotonic() > deadline:
+                raise NotYetError("no other broker is running")
+            time.sleep(1)
+        return min(peers)
+
+    def forget(self):
+        """Removes the member from the cluster and its queues. The others take a while to notice that it has stopped."""
+        peer = self.await_peer()
 
         def is_member():
             members = cluster_of(self.module, peer).members
@@ -181,17 +188,14 @@ class Member:
         forgotten = self.run_while(is_member, "rabbitmqctl", "--node", peer, "forget_cluster_node", self.name)
         return self.run_while(has_replicas, "rabbitmq-queues", "--node", peer, "shrink", self.name) or forgotten
 
-    def remove(self):
-        return self.forget(self.others())
-
     def start_empty(self):
         self.service.restart(BOOT_TIMEOUT)
         if not self.service.is_running():
             raise NotYetError("the broker doesn't start")
 
-    def replace(self, cluster):
+    def replace(self):
         self.service.stop()
-        self.forget(cluster)
+        self.forget()
         if self.has_data():
             unused = f"{self.data_dir}.unused-{int(time.time())}"
             os.rename(self.data_dir, unused)
@@ -211,7 +215,7 @@ class Member:
         if self.name in cluster.running:
             replaced = False
         elif self.is_majority(cluster) or not self.has_data():
-            self.replace(cluster)
+            self.replace()
             replaced = True
         elif self.service.is_running():
             return False
@@ -221,7 +225,7 @@ class Member:
 
 
 def main():
-    states = {"resumed": Member.resume, "unblocked": Member.unblock, "joined": Member.join, "absent": Member.remove}
+    states = {"resumed": Member.resume, "unblocked": Member.unblock, "joined": Member.join, "absent": Member.forget}
     module = AnsibleModule(
         argument_spec={
             "address": {"type": "str", "required": True},

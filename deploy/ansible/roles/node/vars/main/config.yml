@@ -96,7 +96,9 @@ node_checks_etcd: >-
      and (squall_state.etcd_serves_health or hostvars[groups['postgresql'][0]].postgresql_etcd_files is defined) }}
 node_config_etcd:
   workflow:
-    etcd_urls: "{{ ['http://'] | product(groups['postgresql'] | map('extract', squall_addresses), [':' ~ etcd_health_port]) | map('join') | list }}"
+    etcd_urls: >-
+      {{ ['http://'] | product(groups['postgresql'] | default([]) | map('extract', squall_addresses), [':' ~ etcd_health_port])
+         | map('join') | list }}
 
 # Ansible before 2.19 would make a text of the number if it were a template of its own.
 node_config_bootstrap: "{{ {'cluster': {'bootstrap_expect': node_peers | length}} }}"
