@@ -5,7 +5,9 @@ create_host() { # number, number of hosts
     local dir=$LAB_DIR/hosts/$1 i
     mkdir -p "$dir"/{disk,work,root}
     connect_host "$1"
-    mkdir -p "$dir/disk/etc"
+    mkdir -p "$dir/disk/etc/dpkg/dpkg.cfg.d"
+    # A host without power keeps this machine's page cache, so dpkg's syncs would only cost time.
+    echo force-unsafe-io >"$dir/disk/etc/dpkg/dpkg.cfg.d/lab"
     host_name "$1" >"$dir/disk/etc/hostname"
     {
         echo "127.0.0.1 localhost"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Boots Debian hosts on this machine: lab.sh base | up N | down | on I | off I | new I | ssh I COMMAND… | copy I FILE… DIRECTORY
-# `dir` shows where everything is.
+# Boots Debian hosts on this machine: lab.sh base | up N | down | on I | boot I… | off I… | new I | ssh I COMMAND… | copy I FILE… DIRECTORY
+# `on` waits until all services have started, and `boot` doesn't. `dir` shows where everything is.
 #
 # local.env beside this file may set:
 #   LAB_DIR (/var/lib/squall-lab)                 base system, disks of the hosts, cache of packages
@@ -64,6 +64,16 @@ replace_host() { # number
     await_host "$1"
 }
 
+# Ends the hosts at the same time, so that none notices the loss of another.
+cut_power() { # numbers
+    local host job jobs=()
+    for host in "$@"; do
+        kill_host "$host" &
+        jobs+=($!)
+    done
+    for job in "${jobs[@]}"; do wait "$job"; done
+}
+
 down() {
     local disk
     for disk in "$LAB_DIR"/hosts/*/; do
@@ -79,10 +89,11 @@ base) make_base ;;
 up) up "${2:?number of hosts}" ;;
 down) down ;;
 on) start_host "${2:?number of the host}" && await_host "$2" ;;
-off) kill_host "${2:?number of the host}" ;;
+boot) for host in "${2:?number of the host}" "${@:3}"; do start_host "$host"; done ;;
+off) cut_power "${2:?number of the host}" "${@:3}" ;;
 new) replace_host "${2:?number of the host}" ;;
 ssh) on_host "${@:2}" ;;
 copy) copy_to_host "${@:2}" ;;
 dir) echo "$LAB_DIR" ;;
-*) fail "usage: $0 base | up N | down | on I | off I | new I | ssh I COMMAND… | copy I FILE… DIRECTORY" ;;
+*) fail "usage: $0 base | up N | down | on I | boot I… | off I… | new I | ssh I COMMAND… | copy I FILE… DIRECTORY" ;;
 esac

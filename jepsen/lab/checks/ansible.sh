@@ -6,6 +6,8 @@
 [ ! -f "$lab/local.env" ] || . "$lab/local.env"
 work=${LAB_WORK:-$(mktemp -d)}
 mkdir -p "$work"
+# Clients trust only this authority.
+authority=$work/secrets/loadbalancer/ca.pem
 # The hosts don't reach MongoDB's repository. This archive has bin/mongod, mongodump and mongorestore.
 mongodb=${LAB_MONGODB_ARCHIVE:-${LAB_DIR:-/var/lib/squall-lab}/mongodb.tar.gz}
 
@@ -31,6 +33,8 @@ collections_path = $work/collections
 host_key_checking = false
 callback_result_format = yaml
 forks = 10
+# The hosts need the processor time that Ansible would spend on polling its workers.
+internal_poll_interval = 0.02
 [ssh_connection]
 pipelining = true
 ssh_args = -i ${LAB_DIR:-/var/lib/squall-lab}/key -o UserKnownHostsFile=/dev/null -o ControlMaster=auto -o ControlPersist=60s -o ServerAliveInterval=5
@@ -77,13 +81,17 @@ healthy() {
     for i in 1 2 3; do on "$i" "curl -fsS http://10.231.0.1$i:8080/healthz/ready >/dev/null" || return 1; done
 }
 
-# Repeats a command until it succeeds, for at most two minutes.
-eventually() { # command…
-    local deadline=$((SECONDS + 120))
-    until "$@"; do
+# Repeats a command until it succeeds.
+within() { # seconds, command…
+    local deadline=$((SECONDS + $1))
+    until "${@:2}"; do
         [ $SECONDS -lt $deadline ] || return 1
         sleep 1
     done
+}
+
+eventually() { # command…
+    within 120 "$@"
 }
 
 becomes_healthy() {
@@ -113,7 +121,7 @@ refuses() { # reason, playbook, options
 
 # Runs load.py with a command.
 load() {
-    python3 "$lab/checks/load.py" "$("$lab/lab.sh" dir)/shared/load" "$@"
+    python3 "$lab/checks/load.py" "$("$lab/lab.sh" dir)/shared/load" --authority "$authority" "$@"
 }
 
 install_load() {
@@ -129,7 +137,7 @@ under_load() { # address, options of load.py, --, command…
     local options=() clients dir status=0
     dir=$("$lab/lab.sh" dir)/shared/load
     while [ "$1" != -- ]; do options+=("$1") && shift; done
-    rm -f "$dir/started" "$dir/stop"
+    rm -f "$dir"/{started,booted,stop}
     load "${options[@]}" >"$work/load.log" 2>&1 &
     clients=$!
     eventually test -e "$dir/started" && "${@:2}" || status=1
@@ -139,12 +147,12 @@ under_load() { # address, options of load.py, --, command…
     return $status
 }
 
-# The doctor finds no fault, no way to lose commits, and no difference between the nodes.
+# The doctor finds no fault, no way to lose commits, no lost member, and no difference between the nodes.
 doctor_is_content() {
     local report status=0
     report=$(on 1 squall doctor) || status=1
     echo "$report"
-    [ $status = 0 ] && ! grep -E '^WARN +(commits|logins|ssh key):' <<<"$report"
+    [ $status = 0 ] && ! grep -E '^WARN +(commits|redundancy|logins|ssh key):' <<<"$report"
 }
 
 servers_require_tls() {

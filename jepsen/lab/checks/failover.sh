@@ -1,41 +1,9 @@
 #!/usr/bin/env bash
 # Under load, each of three hosts loses its power while it has both primaries, and is replaced with an empty one.
-# shellcheck source=ansible.sh
-. "$(dirname "$0")/ansible.sh"
+# shellcheck source=members.sh
+. "$(dirname "$0")/members.sh"
 
 address=10.231.0.10
-
-# Runs Python with the variable `admin`, a connection to a host's MongoDB.
-mongodb_admin() { # number of the host, statement
-    on "$1" python3 - <<END
-import pymongo
-admin = pymongo.MongoClient("127.0.0.1", directConnection=True, tls=True, tlsCAFile="/etc/squall-servers/ca.pem",
-                            username="admin", password="$(cat "$work/secrets/mongodb-admin")").admin
-$2
-END
-}
-
-patroni() { # arguments of patronictl
-    on 1 patronictl -c /etc/patroni/config.yml "$@"
-}
-
-# Takes one step towards this host being PostgreSQL's primary. Only the synchronous standby can take over.
-leads_postgresql() { # number of the host
-    local members leader standby
-    members=$(patroni list -f tsv)
-    leader=$(awk -F '\t' '$4 == "Leader" { print $2 }' <<<"$members")
-    standby=$(awk -F '\t' '$4 == "Sync Standby" { print $2 }' <<<"$members")
-    [ -n "$leader" ] && [ -n "$standby" ] && [ "$(grep -cE 'running|streaming' <<<"$members")" = 3 ] || return 1
-    [ "$leader" != "n$1" ] || return 0
-    patroni switchover --force --master "$leader" --candidate "$standby" squall
-    return 1
-}
-
-take_primaries() { # number of the host
-    eventually leads_postgresql "$1" &&
-        eventually mongodb_admin "$1" 'admin.command("isMaster")["ismaster"] or admin.command("replSetStepUp")' &&
-        becomes_healthy
-}
 
 lose_and_replace() { # number of the host
     local other=$(($1 % 3 + 1))

@@ -42,9 +42,9 @@ class Clients:
         self.log.touch()
         self.log.chmod(0o666)
         self.accepted, self.writes = {}, []
-        # Each load balancer has signed its own certificate.
-        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
+        self.sent, self.keys = {}, {}
+        self.tls = ssl.create_default_context(cafile=options.authority)
+        self.tls.verify_flags |= ssl.VERIFY_X509_STRICT
 
     def call(self, method, path, body=None, **headers):
         """Returns the response, or nothing if the call failed."""
@@ -54,6 +54,8 @@ class Clients:
             connection.request(method, f"/api/v1/{path}", body and json.dumps(body), headers)
             response = connection.getresponse()
             return json.load(response) if response.status < http.client.MULTIPLE_CHOICES else None
+        except ssl.SSLCertVerificationError as error:
+            sys.exit(f"FAIL: {error}")
         except (OSError, http.client.HTTPException):
             return None
         finally:
@@ -62,13 +64,21 @@ class Clients:
     def send(self, kind):
         event = {"id": f"e{uuid.uuid4().hex}", "log": str(self.log), "kind": kind}
         key = {"Idempotency-Key": event["id"]}
+        self.sent[event["id"]] = time.time()
         eventually("a webhook", lambda: self.call("POST", "webhooks/work", event, **key) is not None)
         self.accepted[event["id"]] = time.time()
 
     def write(self, number):
-        name = f"load{number % 50}"
+        name = f"{self.log.stem}-{number}"
         if self.call("PUT", f"keys/{name}", {"name": name, "value": str(number)}):
             self.writes.append(time.time())
+            self.keys[name] = str(number)
+
+    def stored_keys(self):
+        found = {}
+        while page := self.call("GET", f"keys?prefix={self.log.stem}&limit=100&offset={len(found)}"):
+            found |= {key["name"]: key["value"] for key in page}
+        return page is not None and found
 
     def runs(self):
         """Returns event, task, host and time of each run of a task."""
@@ -121,7 +131,13 @@ class Clients:
         counts = collections.Counter((event, task) for event, task, _, _ in runs)
         yield from (f"{task} ran {count} times" for task, count in counts.items() if count > 1)
         hosts = {(event, task): host for event, task, host, _ in runs}
+        if missing := self.keys.items() - eventually("the keys", self.stored_keys).items():
+            yield f"acknowledged writes are lost: {sorted(missing)}"
         abandoned, lost = 0, self.options.lost
+        # Once the hosts are back, their failure excuses nothing.
+        booted = self.options.dir / "booted"
+        booted_at = booted.stat().st_mtime if booted.exists() else float("inf")
+        late = {(event, task) for event, task, _, at in runs if float(at) > booted_at}
         for workflow in workflows:
             event = workflow["parameters"]["id"]
             if workflow["status"] == "succeeded" and counts[event, "first"] and counts[event, "second"]:
@@ -129,13 +145,14 @@ class Clients:
             tasks = self.call("GET", f"executions/{workflow['id']}/children") or []
             names = [task["context"]["orquesta"]["task_id"] for task in tasks if task["status"] == "abandoned"]
             # A host can lose its power before the task has written its line.
-            places = [hosts.get((event, name), lost) for name in names]
+            places = [hosts.get((event, name)) for name in names]
             abandoned += len(names)
-            if not lost or places != [lost]:
+            was_interrupted = len(names) == 1 and places[0] in (*lost, None) and (event, names[0]) not in late
+            if not (lost and was_interrupted and self.sent[event] < booted_at):
                 yield f"workflow {workflow['id']} {workflow['status']}, with tasks abandoned on {places}"
         writes, events = longest_pause(self.writes), longest_pause(self.accepted.values())
         steps = longest_pause(float(at) for _, task, _, at in runs if task == "second")
-        print(f"{len(workflows)} workflows, {abandoned} abandoned tasks. Longest pauses:", end=" ")
+        print(f"{len(self.keys)} writes, {len(workflows)} workflows, {abandoned} abandoned tasks. Longest pauses:", end=" ")
         print(f"writes {writes:.1f} s, events {events:.1f} s, workflows {steps:.1f} s")
         if writes > self.options.writes or steps > self.options.workflows:
             yield f"writes may pause for {self.options.writes} s, and workflows for {self.options.workflows} s"
@@ -145,7 +162,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("dir", type=Path, help="a directory that the hosts share, with the file `token`")
     parser.add_argument("address", help="a load balancer")
-    parser.add_argument("--lost", help="the host whose actions may be abandoned")
+    parser.add_argument("--authority", required=True, help="the only certificate that the clients trust")
+    parser.add_argument("--lost", nargs="+", default=[], help="the hosts whose actions may be abandoned")
     parser.add_argument("--writes", type=float, default=6, help="longest pause of writes, in seconds")
     parser.add_argument("--workflows", type=float, default=45, help="longest pause of workflows, in seconds")
     clients = Clients(parser.parse_args())

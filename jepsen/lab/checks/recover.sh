@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The playbooks with a host down, and with damaged backups: they finish, or change nothing.
-# shellcheck source=ansible.sh
-. "$(dirname "$0")/ansible.sh"
+# shellcheck source=members.sh
+. "$(dirname "$0")/members.sh"
 
 # Writes a backup as the playbooks of 0.2.0 did.
 write_dumps() { # directory
@@ -28,7 +28,7 @@ renews_the_others() {
 step "pack MongoDB" pack_mongodb
 fresh_hosts 3
 install_collection
-cluster_inventory "" >"$work/inventory.yml"
+cluster_inventory 'postgresql_standby_wal_size: 64MB' >"$work/inventory.yml"
 step "install" play install
 
 write_secret dumped
@@ -45,7 +45,10 @@ for playbook in install upgrade restore rebuild; do
 done
 step "remove_node keeps the majority" refuses majority remove_node -e node=n2
 step "renew_certificates renews the others, and fails" renews_the_others
+primary=$(postgresql_host Leader 2)
+step "write more WAL than the new primary keeps" write_wal "$primary"
 "$lab/lab.sh" on 1
+step "the former primary becomes a standby by itself" within 240 both_standbys_stream "$primary"
 step "the cluster is healthy" becomes_healthy
 
 write_secret live

@@ -27,6 +27,17 @@ tells_readiness() {
     on 1 'curl -ksf https://10.231.0.11/healthz/ready | grep "store: ok"'
 }
 
+is_trusted_with() { # certificate
+    curl -fsS --noproxy '*' --cacert "$1" --resolve squall-lab-1:443:10.231.0.11 https://squall-lab-1/healthz/serving
+}
+
+# Gives the load balancer a certificate as the playbooks of 0.3.0 did.
+sign_own_certificate() { # load balancer
+    on 1 "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=squall-lab-1 \
+        -addext subjectAltName=DNS:squall-lab-1 -keyout key.pem -out cert.pem &&
+        cat cert.pem key.pem >/etc/ssl/squall.pem && systemctl reload $1 && cat cert.pem" >"$work/own.pem"
+}
+
 install_collection
 for servers in "redis nginx" "zookeeper haproxy"; do
     read -r coordinator balancer <<<"$servers"
@@ -39,4 +50,10 @@ for servers in "redis nginx" "zookeeper haproxy"; do
     step "run an action" runs_an_action 1
     step "install again" play install
     step "the second run changed nothing" changed_nothing install
+    step "clients can verify the certificate" is_trusted_with "$authority"
+    step "switch to a self-signed one" sign_own_certificate "$balancer"
+    step "renew the certificates" play renew_certificates
+    step "the self-signed one is kept" eventually is_trusted_with "$work/own.pem"
+    step "replace it" play renew_certificates -e loadbalancer_replace_certificate=true
+    step "the authority's is back" eventually is_trusted_with "$authority"
 done

@@ -16,6 +16,9 @@ squall:
 END
 } >"$work/inventory.yml"
 
+mkdir -p "$work/empty"
+step "install refuses a directory without packages" refuses 'lacks a package' install -e "squall_packages_dir=$work/empty"
+step "install refuses repositories without them" refuses 'repositories lack' install -e squall_packages_dir=
 step "install" play install
 step "run an action with the saved login" on 1 'st2 run core.local cmd="id -un" | grep -q "stdout: stanley"'
 step "install again" play install
