@@ -72,7 +72,8 @@ impl State {
                 log_change!(
                     self,
                     duty = duty.as_str(),
-                    node = name_of(&self.sessions, next),
+                    node = format!("{next:x}"),
+                    node_name = name_of(&self.sessions, next),
                     "duty handover requested"
                 );
             }
@@ -139,7 +140,14 @@ impl State {
         let state = self.duties.entry(duty).or_default();
         let epoch = state.epoch.max(self.founded) + 1;
         *state = DutyState { epoch, holder: Some(Holder { node, session }), wanted_by: None };
-        log_change!(self, duty = duty.as_str(), node = name_of(&self.sessions, node), epoch, "duty assigned");
+        log_change!(
+            self,
+            duty = duty.as_str(),
+            node = format!("{node:x}"),
+            node_name = name_of(&self.sessions, node),
+            epoch,
+            "duty assigned"
+        );
     }
 
     /// Number of duties that the node holds or will get, without those that it should hand over.

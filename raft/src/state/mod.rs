@@ -308,7 +308,13 @@ impl State {
         self.last_session_epoch += 1;
         let epoch = self.last_session_epoch;
         self.sessions.insert(node, SessionState { epoch, ..session });
-        log_change!(self, node = name_of(&self.sessions, node), epoch, "session began");
+        log_change!(
+            self,
+            node = format!("{node:x}"),
+            node_name = name_of(&self.sessions, node),
+            epoch,
+            "session began"
+        );
         self.reassign();
         Ok(Response::Session { epoch })
     }
@@ -326,7 +332,14 @@ impl State {
 
     /// Removes a session with its duties and sensors; the caller assigns them again.
     fn remove_session(&mut self, node: NodeId, epoch: u64, expired: bool) {
-        log_change!(self, node = name_of(&self.sessions, node), epoch, expired, "session ended");
+        log_change!(
+            self,
+            node = format!("{node:x}"),
+            node_name = name_of(&self.sessions, node),
+            epoch,
+            expired,
+            "session ended"
+        );
         self.sessions.remove(&node);
         let holder = Holder { node, session: epoch };
         self.drop_duties(holder);
@@ -349,7 +362,8 @@ impl State {
         session.lease_generation += 1;
         log_change!(
             self,
-            node = name_of(&self.sessions, node),
+            node = format!("{node:x}"),
+            node_name = name_of(&self.sessions, node),
             epoch,
             "session suspended, its duties and sensors are free"
         );
@@ -366,14 +380,26 @@ impl State {
             return Err(CommandError::StaleCommand);
         }
         session.suspended = false;
-        log_change!(self, node = name_of(&self.sessions, node), epoch, "session resumed");
+        log_change!(
+            self,
+            node = format!("{node:x}"),
+            node_name = name_of(&self.sessions, node),
+            epoch,
+            "session resumed"
+        );
         self.reassign();
         Ok(Response::Done)
     }
 
     fn drain(&mut self, node: NodeId, epoch: u64) -> Result<Response, CommandError> {
         self.live_mut(node, epoch)?.draining = true;
-        log_change!(self, node = name_of(&self.sessions, node), epoch, "session drains");
+        log_change!(
+            self,
+            node = format!("{node:x}"),
+            node_name = name_of(&self.sessions, node),
+            epoch,
+            "session drains"
+        );
         for state in self.duties.values_mut().filter(|state| state.wanted_by == Some(node)) {
             state.wanted_by = None;
         }

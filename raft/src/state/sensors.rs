@@ -116,7 +116,13 @@ impl State {
                 && !state.unwanted
                 && let Some(Holder { node, .. }) = state.holder
             {
-                log_change!(self, sensor, node = name_of(&self.sessions, node), "sensor stop requested");
+                log_change!(
+                    self,
+                    sensor,
+                    node = format!("{node:x}"),
+                    node_name = name_of(&self.sessions, node),
+                    "sensor stop requested"
+                );
             }
             state.unwanted = unwanted;
         }
@@ -175,7 +181,13 @@ impl State {
                 && !state.moves
                 && let Some(Holder { node, .. }) = state.holder
             {
-                log_change!(self, sensor, node = name_of(&self.sessions, node), "sensor stop requested");
+                log_change!(
+                    self,
+                    sensor,
+                    node = format!("{node:x}"),
+                    node_name = name_of(&self.sessions, node),
+                    "sensor stop requested"
+                );
             }
             state.moves = moves;
         }
@@ -252,7 +264,14 @@ impl State {
             state.holder = Some(Holder { node, session: session.epoch });
             state.moves = false;
             *targets.load.entry(node).or_default() += 1;
-            log_change!(self, sensor, node = name_of(&self.sessions, node), epoch = state.epoch, "sensor assigned");
+            log_change!(
+                self,
+                sensor,
+                node = format!("{node:x}"),
+                node_name = name_of(&self.sessions, node),
+                epoch = state.epoch,
+                "sensor assigned"
+            );
         }
     }
 }
