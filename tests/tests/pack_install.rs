@@ -256,6 +256,7 @@ async fn virtualenvs_are_made_with_uv_where_it_is() -> Result<()> {
     assert_eq!(done["status"], "succeeded", "{}", done["result"]);
     let output = api.get_raw(&format!("/v1/executions/{id}/output")).await?.text;
     assert!(output.contains("creating the virtualenv of weatherman with uv"), "{output}");
+    assert!(output.contains("Bytecode compiled"), "{output}");
     let id = api.run("weatherman.forecast", json!({})).await?;
     let execution = api.finished(&id, Duration::from_secs(60)).await;
     assert_eq!(execution["result"]["result"]["text"], "sunny in Ghent", "{}", execution["result"]);

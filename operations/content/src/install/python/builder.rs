@@ -91,8 +91,9 @@ impl Build<'_> {
             instead.map_err(|_| build_failure::creation(self, &output))?;
         }
         let pip = ["-m", "pip", "install", "--disable-pip-version-check", "--no-input", "--progress-bar", "off"];
-        let (program, install) =
-            if uv { ("uv", &["pip", "install", "--python", inner.as_str()][..]) } else { (inner.as_str(), &pip[..]) };
+        // Unlike pip, uv leaves compiling to the first import, but actions may not write to the virtualenv.
+        let uv_pip = ["pip", "install", "--compile-bytecode", "--python", inner.as_str()];
+        let (program, install) = if uv { ("uv", &uv_pip[..]) } else { (inner.as_str(), &pip[..]) };
         // Installed separately, because the requirements may want another version. Few packs need it, and not every
         // index has it.
         if let Err(output) = self.step(program, &[install, &[SETUPTOOLS_REQUIREMENT]].concat()).await {
