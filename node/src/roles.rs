@@ -199,14 +199,7 @@ impl Roles {
                 content::install::nodes::sync::run_sync(&install_context, cancel).await;
             });
         }
-        let python = PythonOptions {
-            interpreter: config.runners.python.clone(),
-            sdk_path: wiring.sdk.clone(),
-            isolate: config.runners.isolate_actions,
-            enable_common_libs: config.content.enable_common_libs,
-            base_packages,
-            ..PythonOptions::default()
-        };
+        let python = PythonOptions { base_packages, ..python_options(wiring) };
         if config.node.has(Role::Runner) {
             let pool = Worker::new(
                 (*services).clone(),
@@ -482,6 +475,20 @@ fn runner_options(wiring: &RoleContext<'_>, python: PythonOptions) -> RunnerOpti
             ..python
         },
         ..RunnerOptions::default()
+    }
+}
+
+/// Returns the options that Python actions and sensors share.
+fn python_options(wiring: &RoleContext<'_>) -> PythonOptions {
+    let config = wiring.config;
+    PythonOptions {
+        interpreter: config.runners.python.clone(),
+        sdk_path: wiring.sdk.clone(),
+        isolate: config.runners.isolate_actions,
+        enable_common_libs: config.content.enable_common_libs,
+        zygote_memory: config.runners.python_warm_memory,
+        zygote_idle: config.runners.python_idle_timeout.0,
+        ..PythonOptions::default()
     }
 }
 

@@ -128,8 +128,8 @@ pub struct PythonOptions {
     pub enable_common_libs: bool,
     /// Packages that packs can import without requiring them.
     pub base_packages: BasePackages,
-    /// Maximum number of warm interpreters, one per virtualenv. The one that has been idle longest is stopped first.
-    pub max_zygotes: usize,
+    /// Memory in bytes for all warm interpreters. Above it, those that have been idle longest are stopped.
+    pub zygote_memory: u64,
     /// Idle time after which a warm interpreter is stopped.
     pub zygote_idle: Duration,
     /// Maximum address space of an action in bytes (RLIMIT_AS); unlimited by default.
@@ -162,8 +162,8 @@ impl Default for PythonOptions {
             isolate: true,
             enable_common_libs: false,
             base_packages: BasePackages::default(),
-            max_zygotes: 8,
-            zygote_idle: Duration::from_secs(600),
+            zygote_memory: 1 << 30,
+            zygote_idle: Duration::from_secs(2 * 3600),
             memory_limit: None,
             cpu_limit: None,
             open_files: None,

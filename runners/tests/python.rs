@@ -309,6 +309,70 @@ async fn idle_zygotes_end() {
     assert_eq!(bed.value(&file, json!({"n": 3})).await, json!({"n": 3}));
 }
 
+/// Runs an action with the interpreter of a pack, and returns the process id of that interpreter.
+async fn run_in_pack(bed: &mut Bed, pack: usize) -> i32 {
+    let file = bed.action("parent", "import os\nclass A(Action):\n    def run(self):\n        return os.getppid()\n");
+    bed.python.pack = Some(pack.to_string());
+    serde_json::from_value(bed.value(&file, json!({})).await).unwrap()
+}
+
+#[tokio::test]
+async fn interpreters_stay_warm_within_the_memory_budget() {
+    let Some(mut bed) = Bed::new(|_| {}).await else { return };
+    for pack in 0..10 {
+        run_in_pack(&mut bed, pack).await;
+    }
+    bed.host.retire_idle();
+    assert_eq!(bed.host.pids().len(), 10);
+
+    // Room for two and a half.
+    let budget = bed.host.memory() / 4;
+    let Some(mut bed) = Bed::new(|options| options.zygote_memory = budget).await else { return };
+    let (first, second) = (run_in_pack(&mut bed, 1).await, run_in_pack(&mut bed, 2).await);
+    run_in_pack(&mut bed, 1).await;
+    let third = run_in_pack(&mut bed, 3).await;
+    until("the one that was idle longest ends", PROCESS_TIMEOUT, async || !is_alive(second)).await;
+    assert!(bed.host.pids().contains(&first) && bed.host.pids().contains(&third));
+}
+
+#[tokio::test]
+async fn preloaded_modules_count_towards_the_memory_budget() {
+    const BUDGET: u64 = 64 << 20;
+    let Some(mut bed) = Bed::new(|options| options.zygote_memory = BUDGET).await else { return };
+    let packages = bed.directory.path().join("base");
+    std::fs::create_dir(&packages).unwrap();
+    std::fs::write(packages.join("large.py"), format!("DATA = b'x' * {BUDGET}\n")).unwrap();
+    bed.python = bed.python.clone().with(Some(packages));
+    let file = bed.action("echo", &format!("import large\n{ECHO}"));
+    for _ in 0..2 {
+        bed.value(&file, json!({})).await;
+    }
+    until("the module is preloaded", PROCESS_TIMEOUT, async || bed.host.memory() > BUDGET).await;
+    let running = bed.host.start(&bed.python).await.unwrap();
+    bed.host.retire_idle();
+    assert_eq!(bed.host.pids().len(), 1, "it is in use");
+    drop(running);
+    bed.host.retire_idle();
+    assert!(bed.host.pids().is_empty());
+}
+
+#[tokio::test]
+async fn packs_and_the_sdk_are_compiled_for_another_user() {
+    if !nix::unistd::geteuid().is_root() {
+        reference::skip(reference::Missing::Root);
+        return;
+    }
+    for user in [None, Some("nobody")] {
+        let Some(bed) = Bed::new(|options| options.user = user.map(str::to_owned)).await else { return };
+        let library = bed.action("lib/helper", "");
+        bed.host.compile(&bed.python, bed.directory.path()).await;
+        let sdk = runners::sdk::unpack(bed.directory.path()).unwrap();
+        for cache in [library.with_file_name("__pycache__"), sdk.join("squall_host/__pycache__")] {
+            assert_eq!(cache.read_dir().is_ok_and(|files| files.count() > 0), user.is_some(), "{cache:?}");
+        }
+    }
+}
+
 async fn stopped(bed: &Bed, limits: Limits, stop: impl FnOnce(&StopSender)) -> (ProcessOutcome, i32, i32) {
     let file = bed.action(
         "stubborn",

@@ -57,6 +57,8 @@ fn role_defaults() -> Figment {
         .merge(Serialized::default("runners.max_concurrent", runners.slots))
         .merge(Serialized::default("runners.isolate_actions", runners.isolate))
         .merge(Serialized::default("runners.max_output_size", runners.output_limit))
+        .merge(Serialized::default("runners.python_warm_memory", runners.python.zygote_memory))
+        .merge(Serialized::default("runners.python_idle_timeout", ConfigDuration(runners.python.zygote_idle)))
         .merge(Serialized::default("timers.catch_up_window", ConfigDuration(timers.catch_up_window)))
         .merge(Serialized::default("limits.work_memory", limits.work_memory))
         .merge(Serialized::default("limits.work_time", ConfigDuration(limits.work_time)))

@@ -283,6 +283,10 @@ pub struct Runners {
     pub python_cpu: Option<u64>,
     /// Maximum number of open files of a Python action.
     pub python_open_files: Option<u64>,
+    /// Memory in bytes for the warm interpreters of Python actions. Those of sensors have the same amount.
+    pub python_warm_memory: u64,
+    /// Idle time after which a warm interpreter is stopped.
+    pub python_idle_timeout: ConfigDuration,
     /// Maximum memory in bytes of a local action with all its processes. This and the next two limits use control
     /// groups.
     pub action_memory: Option<u64>,

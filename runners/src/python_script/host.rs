@@ -1,4 +1,4 @@
-//! Warm interpreters of a node: one for each [`Interpreter`] in use, limited in number, and stopped when idle.
+//! Warm interpreters of a node: one for each [`Interpreter`] in use, within a memory budget, and stopped when idle.
 //!
 //! Packs without a virtualenv share one, which is safe because no pack code is loaded into it. On a node that runs as
 //! root, it does as well, and its forks become the user of actions before they do anything for a pack. The interpreter of
@@ -19,6 +19,7 @@ use tokio::sync::{Mutex, OnceCell};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use super::bytecode::Bytecode;
 use super::interpreter::{self, Interpreter};
 use super::zygote::{CONTROL_FD, Zygote, command};
 use crate::host::PythonOptions;
@@ -38,6 +39,7 @@ pub struct PythonHost {
     common: Environment,
     /// The node's own interpreter, once found.
     own: OnceCell<PathBuf>,
+    bytecode: Bytecode,
     slots: parking_lot::Mutex<HashMap<Interpreter, Arc<Mutex<Slot>>>>,
     /// One task per warm interpreter, which reaps it.
     reapers: parking_lot::Mutex<JoinSet<()>>,
@@ -78,6 +80,7 @@ impl PythonHost {
             user: user.map(|user| user.filter(|user| !user.is_own())),
             common,
             own: OnceCell::new(),
+            bytecode: Bytecode::default(),
             slots: parking_lot::Mutex::default(),
             reapers: parking_lot::Mutex::default(),
         }
@@ -156,6 +159,20 @@ impl PythonHost {
         self.own.get_or_try_init(|| interpreter::resolve(configured)).await.cloned()
     }
 
+    /// Writes the bytecode of the SDK and of a pack's actions, if these run as a user who may not be able to.
+    pub async fn compile(&self, interpreter: &Interpreter, pack_directory: &Path) {
+        if !matches!(self.user_of(interpreter), Ok(Some(_))) {
+            return;
+        }
+        // Never the interpreter of a virtualenv, which the installation of a package may have replaced.
+        let Ok(python) = self.own().await else { return };
+        let sdk = &self.options.sdk_path;
+        let common = self.options.enable_common_libs.then(|| pack_directory.join("lib"));
+        for tree in [sdk.clone(), pack_directory.join("actions")].into_iter().chain(common) {
+            self.bytecode.refresh(&python, sdk, tree).await;
+        }
+    }
+
     /// Forks the warm interpreter, or starts a fresh one if that fails.
     pub async fn start(&self, interpreter: &Interpreter) -> Result<Started, AttemptError> {
         if self.options.warm
@@ -211,16 +228,17 @@ impl PythonHost {
         if slot.not_before.is_some_and(|at| Instant::now() < at) {
             return Ok(None);
         }
-        self.make_room(interpreter);
         match Zygote::start(self.command(interpreter, "zygote", self.user_for_run(interpreter)?), &self.options.preload)
             .await
         {
             Ok((zygote, reaper)) => {
+                slot.zygote = Some(zygote.clone());
+                slot.not_before = None;
+                drop(slot);
+                self.enforce_memory_budget();
                 let mut reapers = self.reapers.lock();
                 while reapers.try_join_next().is_some() {}
                 reapers.spawn(reaper);
-                slot.zygote = Some(zygote.clone());
-                slot.not_before = None;
                 Ok(Some(zygote))
             }
             Err(error) => {
@@ -231,24 +249,34 @@ impl PythonHost {
         }
     }
 
-    /// Stops the interpreters that have been idle longest while there are too many.
-    fn make_room(&self, except: &Interpreter) {
+    /// Stops the interpreters that have been idle longest while all together hold too much memory.
+    fn enforce_memory_budget(&self) {
         let mut slots = self.slots.lock();
-        while slots.len() > self.options.max_zygotes.max(1) {
+        let mut used = total_memory(slots.values());
+        while used > self.options.zygote_memory {
             let idlest = slots
                 .iter()
-                .filter(|(interpreter, _)| *interpreter != except)
-                .filter_map(|(interpreter, slot)| Some((idle(slot)?, interpreter)))
-                .max_by_key(|(idle, _)| *idle);
-            let Some(idlest) = idlest.map(|(_, interpreter)| interpreter.clone()) else { return };
-            slots.remove(&idlest);
+                .filter_map(|(interpreter, slot)| Some((idle(slot)?, memory(slot)?, interpreter)))
+                .max_by_key(|(idle, ..)| *idle)
+                .map(|(_, bytes, interpreter)| (bytes, interpreter.clone()));
+            let Some((bytes, interpreter)) = idlest else { return };
+            tracing::debug!(python = %interpreter.executable.display(), bytes, "runners.python_warm_memory is used up");
+            slots.remove(&interpreter);
+            used = used.saturating_sub(bytes);
         }
     }
 
-    /// Stops interpreters that have been idle for too long. The pool calls this regularly.
+    /// Stops interpreters that have been idle for too long, or no longer fit into the memory budget because of
+    /// preloaded modules. The pool calls this regularly.
     pub fn retire_idle(&self) {
         let limit = self.options.zygote_idle;
         self.slots.lock().retain(|_, slot| idle(slot).is_none_or(|idle| idle < limit));
+        self.enforce_memory_budget();
+    }
+
+    /// Returns the bytes of memory that the warm interpreters hold, for tests and diagnosis.
+    pub fn memory(&self) -> u64 {
+        total_memory(self.slots.lock().values())
     }
 
     /// Returns the process ids of the warm interpreters, for tests and diagnosis.
@@ -265,6 +293,14 @@ fn idle(slot: &Arc<Mutex<Slot>>) -> Option<std::time::Duration> {
         Some(zygote) => zygote.idle_for(),
         None => Some(std::time::Duration::MAX),
     }
+}
+
+fn memory(slot: &Arc<Mutex<Slot>>) -> Option<u64> {
+    Some(slot.try_lock().ok()?.zygote.as_ref()?.memory())
+}
+
+fn total_memory<'a>(slots: impl Iterator<Item = &'a Arc<Mutex<Slot>>>) -> u64 {
+    slots.filter_map(memory).fold(0, u64::saturating_add)
 }
 
 fn channels(user: Option<&SystemUser>) -> io::Result<(Pipes, UnixStream, [OwnedFd; 3])> {

@@ -3,6 +3,7 @@
 //! The other side is `sdk/python/squall_host`. Pack code is imported in the fork, never in the warm interpreter: side
 //! effects of an import (global state, threads, patched libraries) must not reach other actions.
 
+mod bytecode;
 pub mod control;
 pub mod host;
 pub mod interpreter;
@@ -37,6 +38,9 @@ impl Runner for PythonScript {
         let pack_directory = run.pack_directory().await?;
         let interpreter = run.interpreter(&pack_directory).await?;
         let content_directory = run.content_directory(&pack_directory).await?;
+        if !interpreter::is_system(&run.action.pack) {
+            run.host.python.compile(&interpreter, &content_directory).await;
+        }
         let group = run.host.group(run.execution.id.to_string()).await?;
         run.prepare_files(FileOwner::new(run.host.python.user_of(&interpreter)?, false)).await?;
         let request = request::build(run, &content_directory, &interpreter).await?;

@@ -31,10 +31,15 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout for the exit status of a fork that has ended. If the interpreter itself has ended, that shows at once.
 const EXIT_REPORT_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// Maximum number of reports of an interpreter's memory that are read at once.
+const MAX_MEMORY_REPORTS: usize = 64;
+
 /// Warm interpreter. It ends when this is dropped.
 pub struct Zygote {
     socket: AsyncFd<OwnedFd>,
     pid: i32,
+    /// Bytes of memory that the interpreter has last reported.
+    memory: Mutex<u64>,
     /// Time when the last fork ended.
     idle_since: Mutex<Instant>,
     /// Dropped with this, to tell the task that reaps the interpreter.
@@ -83,22 +88,32 @@ impl Zygote {
         let child = command.spawn()?;
         #[expect(deprecated, reason = "the successor is unsafe; an OwnedFd keeps its descriptor as long as it lives")]
         let socket = AsyncFd::new(ours)?;
-        let ready = socket.async_io(Interest::READABLE, |socket| {
-            recv(socket.as_raw_fd(), &mut [0], MsgFlags::empty()).map_err(io::Error::from)
-        });
-        match timeout(START_TIMEOUT, ready).await {
-            Ok(Ok(1)) => {}
-            Ok(Err(error)) => return Err(error),
-            Ok(Ok(_)) => return Err(io::Error::other("the interpreter ended before it was ready")),
-            Err(_) => return Err(io::Error::new(io::ErrorKind::TimedOut, "the interpreter didn't become ready")),
-        }
+        let ready = socket.async_io(Interest::READABLE, receive_memory);
+        let Ok(memory) = timeout(START_TIMEOUT, ready).await else {
+            return Err(io::Error::new(io::ErrorKind::TimedOut, "the interpreter didn't become ready"));
+        };
+        let memory = memory?.ok_or_else(|| io::Error::other("the interpreter ended before it was ready"))?;
         let (in_use, dropped) = oneshot::channel();
-        let zygote = Self { socket, pid: child.pid(), idle_since: Mutex::new(Instant::now()), _in_use: in_use };
+        let zygote = Self {
+            socket,
+            pid: child.pid(),
+            memory: Mutex::new(memory),
+            idle_since: Mutex::new(Instant::now()),
+            _in_use: in_use,
+        };
         Ok((Arc::new(zygote), reap(child, dropped)))
     }
 
     pub const fn pid(&self) -> i32 {
         self.pid
+    }
+
+    /// Returns the bytes of memory that the interpreter holds with its preloaded modules, without that of its forks.
+    pub fn memory(&self) -> u64 {
+        let mut memory = self.memory.lock();
+        let reports = (0..MAX_MEMORY_REPORTS).map_while(|_| receive_memory(self.socket.get_ref()).ok().flatten());
+        *memory = reports.last().unwrap_or(*memory);
+        *memory
     }
 
     /// Returns the time since the last fork ended; `None` while there are any.
@@ -135,6 +150,13 @@ impl Zygote {
         });
         request.await.map(drop)
     }
+}
+
+/// Receives a report of the interpreter's memory, without waiting. Returns `None` if the interpreter has ended.
+fn receive_memory(socket: &OwnedFd) -> io::Result<Option<u64>> {
+    let mut report = [0; 8];
+    let length = recv(socket.as_raw_fd(), &mut report, MsgFlags::empty())?;
+    Ok((length == report.len()).then_some(u64::from_le_bytes(report)))
 }
 
 async fn reap(mut child: Child, dropped: oneshot::Receiver<()>) {

@@ -1,6 +1,6 @@
 """Preloading of modules that actions import, so that they are not imported again by each action.
 
-An action reports the modules that it had to import (`report`). The warm interpreter that forked it then forks a
+An action reports the modules that it had to import (`report`). After a second such report, the warm interpreter forks a
 successor, which imports them (`load`) and forks the following actions. Only modules of the standard library, the SDK
 and the interpreter's installed packages are preloaded. Those of packs are not, because their files may change at any
 time. Modules whose import has side effects (threads, open files, signal handlers, environment variables, log handlers)

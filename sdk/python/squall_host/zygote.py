@@ -1,11 +1,12 @@
 """Warm interpreter that forks a process for each action or sensor.
 
-Once ready, it sends a datagram of one byte. For each process, the node sends a datagram with four descriptors: stdout,
-stderr and control socket of the new process, and a pipe for two reports of four bytes (little-endian): the process id,
-or a negative error number if the fork failed, and later the wait status.
+Once ready, and whenever it has preloaded modules, it sends a datagram with the size of its memory (eight bytes,
+little-endian). For each process, the node sends a datagram with four descriptors: stdout, stderr and control socket of
+the new process, and a pipe for two reports of four bytes (little-endian): the process id, or a negative error number if
+the fork failed, and later the wait status.
 
 When the node ends, the forked processes are killed with their sessions. Pack code is never imported here, because all
-later forks would share the side effects. Other modules that actions import are preloaded in a successor (`imports`),
+later forks would share the side effects. Other modules that two actions import are preloaded in a successor (`imports`),
 which is forked from here and serves the socket once it is ready. Its predecessor then only waits for its own forks. If
 the successor crashes, this interpreter ends as well, and the node starts a new one.
 """
@@ -27,6 +28,7 @@ from squall_host import child, imports, rehearsal, shutdown
 from squall_host.action_files import ActionFiles
 
 REPORT = struct.Struct("<i")
+MEMORY = struct.Struct("<Q")
 DESCRIPTORS = struct.Struct("4i")
 CONTROL_BYTES = socket.CMSG_SPACE(DESCRIPTORS.size)
 
@@ -63,7 +65,7 @@ def serve(fd: int) -> NoReturn:
     imports.before_fork()
     rehearsal.rehearse()
     first = PrimaryZygote(channel)
-    channel.send(b"H")
+    channel.send(MEMORY.pack(_memory("self")))
     first.serve()
 
 
@@ -237,6 +239,9 @@ class PrimaryZygote(Zygote):
         super().__init__(channel, report_fd, ActionFiles())
         self.private.append(self.report_reader)
         self.poll.register(self.report_reader, select.POLLIN)
+        # Modules that any action has imported, and those that a second one has. Only the latter are preloaded, because
+        # that costs as much as an action's own import.
+        self.seen: Set[str] = set()
         self.reported: Set[str] = set()
         # Top-level names of modules whose import has side effects.
         self.refused: Set[str] = set()
@@ -273,8 +278,11 @@ class PrimaryZygote(Zygote):
         except (BlockingIOError, ValueError, RecursionError):
             return
         # The message may come from code of a pack.
-        if isinstance(names, list) and len(self.reported) < imports.MAX_NAMES:
-            self.reported.update(name for name in names if isinstance(name, str))
+        if isinstance(names, list):
+            imported = {name for name in names if isinstance(name, str)}
+            self.reported |= imported & self.seen
+            if len(self.seen) < imports.MAX_NAMES:
+                self.seen |= imported
 
     def _wanted(self) -> bool:
         """Returns `True` if there are modules to preload that the current interpreter lacks."""
@@ -340,6 +348,8 @@ class PrimaryZygote(Zygote):
             else:
                 self._replace(self.current[0], self.current[1])
             self.current = (pending.pid, pending.lifeline_fd, pending.modules)
+            # The socket has room for `MAX_ATTEMPTS` reports. Pages that both processes share count twice.
+            self.channel.send(MEMORY.pack(_memory("self") + _memory(str(pending.pid))))
             return
         _kill(pending.pid)
         self._forget(pending.lifeline_fd)
@@ -374,6 +384,16 @@ def _receive(channel: socket.socket) -> Tuple[bytes, Tuple[int, ...]]:
         return data, DESCRIPTORS.unpack(fds)
     _close(fd for (fd,) in struct.iter_unpack("i", fds[: len(fds) - len(fds) % 4]))
     return data, ()
+
+
+def _memory(process: str) -> int:
+    """Returns the bytes of a process's resident memory, without mapped files, or 0 if it has ended."""
+    try:
+        with open("/proc/%s/statm" % process, "rb") as file:
+            resident, of_files = map(int, file.read().split()[1:3])
+    except OSError:
+        return 0
+    return (resident - of_files) * os.sysconf("SC_PAGE_SIZE")
 
 
 def _report(reports: int, number: int) -> bool:

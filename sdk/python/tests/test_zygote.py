@@ -31,7 +31,11 @@ class Zygote:
         self.channel.settimeout(TIMEOUT)
         self.process = host.start("zygote", theirs, inherited)
         theirs.close()
-        assert self.channel.recv(64) == b"H"
+        self.first_memory = self.next_memory()
+
+    def next_memory(self):
+        """Waits for the next report of the interpreter's memory."""
+        return struct.unpack("<Q", self.channel.recv(64))[0]
 
     def begin(self, request, output):
         """Starts an action. Returns the node's end of its control socket, the reports about it, and its process id."""
@@ -338,6 +342,22 @@ class Runs(unittest.TestCase):
         self.assertIn("no st2common.persistence.trigger.TriggerType in Squall", output)
         self.assertIn("st2client.client.Client()", output)
 
+    def test_only_modules_that_two_actions_import_are_preloaded(self):
+        zygote = Zygote()
+        self.addCleanup(zygote.close)
+        text = """
+        import sys
+        class A:
+            def __init__(self, **_): pass
+            def run(self, module):
+                __import__(module)
+                return [name for name in ("colorsys", "fileinput") if name in sys.modules]
+        """
+        for module in ("colorsys", "fileinput", "fileinput"):
+            zygote.run(self.request("loads", text, module=module))
+        self.assertGreater(zygote.next_memory(), zygote.first_memory)
+        self.assertEqual(zygote.run(self.request("loads", text, module="sys"))[0]["result"], ["fileinput"])
+
     def test_a_lost_one_is_told_though_older_runs_go_on(self):
         """The loss of a successor is reported to the node, even if forks of an older one still run."""
         zygote = Zygote()
@@ -361,6 +381,8 @@ class Runs(unittest.TestCase):
             self.addCleanup(os.kill, pid, signal.SIGKILL)
             with control, reports:
                 served_by_another("fileinput", {first, second})
+                for _ in range(2):
+                    zygote.next_memory()
                 zygote.process.kill()
                 self.assertEqual(zygote.channel.recv(64), b"", "the node is told")
                 os.kill(pid, 0)
