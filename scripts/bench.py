@@ -36,8 +36,13 @@ def latency(label: str, part: str, line: str) -> Row:
     return Row(label, part, line + ": p50 # ms, p99 # ms", "{} / {} ms")
 
 
-def median(row: Row, label: str) -> Row:
-    return replace(row, label=label, cells="{} ms")
+def installation(work: str) -> Row:
+    return Row(work, "installation", f"installation at 100 %, {work}: # ms*, # ms*; # times", "{} | {} | {}")
+
+
+def alert_latency(label: str, rules: int) -> Row:
+    pattern = f"alert to started command, {rules} rules*: p50 # ms*a bare shell: p50 # ms"
+    return Row(label, "installation", pattern, "{} ms; {} ms")
 
 
 def limit(label: str) -> Row:
@@ -50,6 +55,10 @@ def throughput(label: str, action: str) -> Row:
 
 def context(label: str, shape: str) -> Row:
     return Row(label, "workflow-context", f"context of 10 MB, {shape}: # times", "{} times its size")
+
+
+def growth(label: str, workload: str) -> Row:
+    return Row(label, "workflow-growth", f"{workload}: # times", "{} times that of a tenth of the size")
 
 
 def waits(label: str, when: str) -> Row:
@@ -89,14 +98,26 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         NOOPS,
         throughput("… `core.local true`", "core.local true"),
         throughput("… Python", "Python, warm"),
+        Row("CPU time of Python actions that import `requests`: 30 packs in turn", "python-packs",
+            "Python actions of 30 packs in turn: # times", "{} times that of one pack"),
+        Row("… without a warm interpreter", "python-packs",
+            "Python action that isn't warm: # times", "{} times that of bare Python"),
         Row("webhooks to completed executions, with 100 rules on their trigger and 1,000 on others", "rules",
             "webhook to execution ended, 1000 + 100 rules: # events/s", "{} per second"),
+        alert_latency("alert to started command, p50; a bare shell: among 1,000 rules", 1_000),
+        alert_latency("… among 10,000 rules", 10_000),
         Row("1,000 concurrent workflows of ten tasks", "workflows",
             "1000 workflows of 10 tasks at once:* all ended after # s", "{} s"),
         Row("a task with 10,000 items", "workflows", "workflow of 10000 items: # s", "{} s"),
         Row("restart to ready, p50", "idle", "start to ready: p50 # ms", "{} ms"),
         IDLE,
         Row("idle memory, without program pages", "idle", "idle memory without program pages*: # MB", "{} MB"),
+    ]),
+    "installation": ("work | CPU time, ms | at ten times the size | ratio", [
+        *map(installation, ["an alert", "a Python action", "an SSH command", "an HTTP request"]),
+        *map(installation, ["a page of executions", "a page of events", "a page of rules"]),
+        *map(installation, ["the activity of a team's rules", "a team's schedules", "a round of the mix"]),
+        *map(installation, ["a second without requests", "an alert after that pause"]),
     ]),
     "history": ("request | p50", [
         Row("last page of 200,000 executions", "history", "last page of 200,000 executions: p50 # ms", "{} ms"),
@@ -114,10 +135,30 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         context("… a list of small objects", "records"),
         waits("100,000 workflows that wait for a signal", "after their start"),
         waits("… after a restart", "after a restart"),
+        growth("CPU time for 500 items with a callback URL each", "500 callback URLs"),
+        growth("… batches over 2,000 hosts, with as many choices", "2000 hosts in batches with choices"),
+        growth("… a workflow that calls itself 1,000 times", "1000 levels of recursion"),
+    ]),
+    "parameters": ("workload | CPU time", [
+        Row(label, "parameters", f"{line}: # times", "{} times that " + baseline) for label, line, baseline in [
+            ("a task of a workflow with 6,000 host records", "task of a workflow with 6000 records", "with one record"),
+            ("an execution with 7 MB of records and a secret", "parameter of 7 MB of records", "with a string of 7 MB"),
+            ("a repeated request for its status", "status with 7 MB of records", "of a small execution"),
+            ("… for a list that contains it", "list with 7 MB of records", "of small executions"),
+        ]
     ]),
     "elements": ("setting | 10 keys | a key for each", [
         *(elements(f"while_running: {mode}") for mode in ["run", "skip", "queue", "replace"]),
         *map(elements, ["cancel_when", "once_within", "once_after", "threshold", "missing_for", "max_rate"]),
+    ]),
+    "rules-and-search": ("workload | CPU time, ms | baseline, ms | ratio", [
+        Row(label, part, f"{line}: # ms, baseline # ms; ratio #", "{} | {} | {}") for label, part, line in [
+            ("an event beside 1,000 rules with `while_running`", "many-rules", "an event*while_running"),
+            ("… with `for_each`", "many-rules", "an event*for_each"),
+            ("registering 400 rules of one webhook", "many-rules", "400 rules of one webhook"),
+            ("`contains` in 200,000 executions", "search", "contains in 200000 executions"),
+            ("`filter` in 200,000 executions", "search", "filter in 200000 executions"),
+        ]
     ]),
     "oversized": ("input | all done, s | peak memory, MB | slowest `core.noop` meanwhile, ms", [
         oversized("many small objects"),
@@ -141,12 +182,15 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
             "cluster: 200 workflows of 10 tasks at once:* all ended after # s", "{} s"),
         FAILOVER,
     ]),
-    "headlines": ("Measurement | Result", [
-        median(NOOP, "Empty action, from request to result (median)"),
-        replace(NOOPS, label="Empty actions per second on one node", cells="{}"),
-        median(TEN_TASKS, "Workflow of ten tasks (median)"),
-        replace(IDLE, label="Memory of an idle node, as `top` shows it"),
-        median(FAILOVER, "New Raft leader after the old one is killed (median)"),
+    "headlines": ("Measurement | Squall | For comparison", [
+        replace(alert_latency("From an alert to its started command, among 1,000 rules (median)", 1_000),
+                cells="{} ms | {} ms to start a bare shell"),
+        Row("A Python action that imports `requests` and `yaml`, from request to result (median)", "python",
+            "Python action importing requests and yaml, warm: p50 # ms*\na fresh interpreter that imports them: p50 # ms",
+            "{} ms | {} ms for `python` to import them"),
+        Row("Five commands on 200 hosts behind a jump host", "fleet",
+            "fleet of 200 hosts, Squall: # s*\nfleet of 200 hosts, ssh: # s*\n*\nfleet of 200 hosts, Ansible: # s",
+            "{} s | {} s with `ssh`, {} s with Ansible"),
     ]),
 }
 ROWS = [row for _, rows in TABLES.values() for row in rows]

@@ -10,12 +10,17 @@ pub mod fairness;
 mod fleet;
 pub mod history;
 mod idle;
+mod installation;
+mod many_rules;
 mod oversized;
 mod pack_edits;
 mod packs;
+mod parameters;
 pub mod purge;
+mod python_packs;
 mod rules;
 mod schedules;
+mod search;
 mod storms;
 mod teams;
 mod timers;
@@ -23,6 +28,7 @@ mod validation;
 mod waits;
 mod workflow_context;
 mod workflow_cost;
+mod workflow_growth;
 mod workflow_tests;
 pub mod workflows;
 
@@ -39,7 +45,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules storms elements fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests waits validation python sensors pack-edits oversized api history teams schedules fleet purge";
+const ALL: &str = "idle latency throughput rules many-rules search storms elements fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-growth workflow-tests waits validation python python-packs sensors pack-edits oversized parameters api history teams schedules installation fleet purge";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -52,6 +58,8 @@ pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: 
             "latency" => executions::latency(&bench).await?,
             "throughput" => executions::throughput(&bench).await?,
             "rules" => rules::run(&bench).await?,
+            "many-rules" => many_rules::run(&bench).await?,
+            "search" => search::run(&bench).await?,
             "storms" => storms::run(&bench).await?,
             "elements" => elements::run(&bench).await?,
             "fairness" => {
@@ -72,15 +80,19 @@ pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: 
             "history" => history::run(&bench).await?,
             "fleet" => fleet::run(&bench).await?,
             "schedules" => schedules::run(&bench).await?,
+            "installation" => Box::pin(installation::run(&bench)).await?,
             "teams" => teams::run(&bench).await?,
             "workflows" => workflows::run(&bench).await?,
             "workflow-cost" => workflow_cost::run(&bench, bin_dirs).await?,
             "workflow-context" => workflow_context::run(&bench).await?,
+            "workflow-growth" => workflow_growth::run(&bench).await?,
             "workflow-tests" => workflow_tests::run(&bench)?,
             "waits" => waits::run(&bench).await?,
             "oversized" => oversized::run(&bench).await?,
+            "parameters" => parameters::run(&bench).await?,
             "pack-edits" => pack_edits::run(&bench).await?,
             "python" => packs::python(&bench).await?,
+            "python-packs" => python_packs::run(&bench).await?,
             "sensors" => packs::sensors(&bench).await?,
             // Each run has printed them at its start.
             "limits" => {}
