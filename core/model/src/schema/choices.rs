@@ -142,6 +142,15 @@ impl ChoiceList {
         Ok(list)
     }
 
+    /// Returns about the bytes that the list takes in memory.
+    pub fn footprint(&self) -> usize {
+        // A value is in its choice, beside it, and in one or both of the sets.
+        let bytes = |(one, text): &(Choice, String)| {
+            size_of::<Choice>() + 4 * (size_of::<String>() + text.len()) + one.label.as_ref().map_or(0, String::len)
+        };
+        self.entries.iter().map(bytes).sum()
+    }
+
     /// Returns the choices with values of the type that a parameter, or each of its elements, has.
     pub fn typed_for(&self, schema: &Value) -> Vec<Choice> {
         let kind = if schema["type"] == "array" { &schema["items"]["type"] } else { &schema["type"] };

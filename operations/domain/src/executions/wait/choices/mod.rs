@@ -56,7 +56,7 @@ pub async fn list(
 ) -> Result<Option<Vec<Choice>>> {
     let source = Source::new(services, action, parameter, from).await?;
     let list = match from {
-        ChoiceSource::Key(name) => Some(source.read_key(name).await?.into()),
+        ChoiceSource::Key(name) => Some(source.read_key(name).await?),
         ChoiceSource::Action(reference) => {
             let listing = Listing::new(&source, reference).await?;
             match listing.cached() {
@@ -139,7 +139,7 @@ async fn check(services: &Services, plan: &Plan, execution: &Execution, mut on_m
     for (parameter, from, value) in chosen(action, &parameters) {
         let source = Source::new(services, action, parameter, from).await?;
         let list = match from {
-            ChoiceSource::Key(name) => Some(source.read_key(name).await?.into()),
+            ChoiceSource::Key(name) => Some(source.read_key(name).await?),
             // Two actions that list each other's choices would never stop.
             ChoiceSource::Action(_) if execution.context.server.choices_for.is_present() => {
                 return Err(source.failure("can't run for an execution that lists choices itself"));

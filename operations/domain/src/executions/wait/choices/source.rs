@@ -1,15 +1,30 @@
 //! The source of one parameter's choices, and the rights with which it is read.
 
 use std::fmt::Display;
+use std::sync::{Arc, LazyLock};
 
-use expr::{KeyLookup, KeyRequest};
-use model::schema::{ChoiceList, ChoiceSource};
+use expr::{KeyLookup, KeyRequest, TextCache};
+use model::schema::{ChoiceList, ChoiceSource, InvalidChoices};
 use model::{Action, OwnedPrincipal, Scope};
 
 use crate::access::rights;
 use crate::datastore::DatastoreCaller;
 use crate::executions::admit::authorship::author_of_action;
 use crate::{DomainError, Result, Services, rendering};
+
+const MAX_PARSED_KEYS: usize = 128;
+const MAX_PARSED_BYTES: usize = 32 << 20;
+
+/// Lists by the value of their key. Each check still reads the key, and so sees its current value and permissions.
+static PARSED: LazyLock<TextCache<Result<Arc<ChoiceList>, InvalidChoices>>> = LazyLock::new(|| {
+    TextCache::by_size(MAX_PARSED_KEYS, MAX_PARSED_BYTES, |text, parsed| {
+        text.len() + parsed.as_ref().map_or(0, |list| list.footprint())
+    })
+});
+
+fn parse(text: &str) -> Result<Arc<ChoiceList>, InvalidChoices> {
+    PARSED.get_or_compile(text, || ChoiceList::parse(&text.into()).map(Arc::new))
+}
 
 pub(super) struct Source<'a> {
     pub services: &'a Services,
@@ -41,13 +56,11 @@ impl<'a> Source<'a> {
         DomainError::InvalidField { field: parameter.to_owned(), text }
     }
 
-    pub(super) async fn read_key(&self, name: &str) -> Result<ChoiceList> {
+    pub(super) async fn read_key(&self, name: &str) -> Result<Arc<ChoiceList>> {
         let request = KeyRequest { scope: Scope::System, name: name.to_owned() };
         let reader = DatastoreCaller { user: self.user(), trusted: self.readers.is_empty() };
         match rendering::lookup(self.services, reader, &self.readers, &request).await? {
-            KeyLookup::Value { value, secret: false } => {
-                ChoiceList::parse(&value.into()).map_err(|error| self.failure(error))
-            }
+            KeyLookup::Value { value, secret: false } => parse(&value).map_err(|error| self.failure(error)),
             KeyLookup::Value { secret: true, .. } => Err(self.failure("is a secret")),
             KeyLookup::Refused(_) => Err(self.failure("may not be read by the action's team or author")),
             KeyLookup::Absent | KeyLookup::Unknown => Err(self.failure("doesn't exist")),
@@ -57,5 +70,18 @@ impl<'a> Source<'a> {
     /// Returns the user in whose name the source is read.
     pub(super) fn user(&self) -> &str {
         &self.user
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_list_is_parsed_once_for_each_value_of_its_key() {
+        let hosts: String = (0..10_000).map(|number| format!("web{number}.example.org") + "\n").collect();
+        let (list, host) = (parse(&hosts).unwrap(), serde_json::json!("web7.example.org"));
+        assert!(list.permits(&host) && Arc::ptr_eq(&list, &parse(&hosts).unwrap()));
+        assert!(!parse(&hosts.replace("web7.", "www7.")).unwrap().permits(&host));
     }
 }
