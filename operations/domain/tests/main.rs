@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
+mod callbacks;
+mod catalog;
 mod common;
 mod crash_guard;
 mod executions;

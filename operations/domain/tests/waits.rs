@@ -74,7 +74,7 @@ async fn kept_signals_are_limited() {
 #[tokio::test]
 async fn waits_and_callbacks_need_upgraded_nodes() {
     let bench = bench(false).await;
-    let url = callbacks::url(&bench.services, bench.requested().await.id, "go").await;
+    let url = callbacks::urls(&bench.services, bench.requested().await.id, &["go".to_owned()]).await;
     for error in [wait(&bench).await.unwrap_err(), url.unwrap_err()] {
         assert!(error.to_string().contains("until all nodes"), "{error}");
     }

@@ -59,7 +59,10 @@ impl NodeHost {
     }
 
     async fn execution(&self, id: Id) -> Result<Option<Versioned<Execution>>, HostError> {
-        self.services.store.read::<Execution>(id).await.map_err(failed)
+        match executions::record::large::cached(&self.services, id).await.map_err(failed)? {
+            Some(cached) => Ok(Some(Arc::unwrap_or_clone(cached))),
+            None => self.services.store.read::<Execution>(id).await.map_err(failed),
+        }
     }
 
     /// With RBAC, returns the team or user for whom a workflow reads keys, and its authors whom roles limit.
@@ -95,7 +98,7 @@ impl NodeHost {
     /// Requests the execution of a task, unless it exists. It may exist although the request is refused.
     async fn request(&self, workflow: Id, order: &ChildExecutionRequest) -> Result<LaunchOutcome, HostError> {
         let _turn = self.turn_for(&order.input).await?;
-        let parent = self.parents.read_for_step(&*self.services.store, order.parent, order.at).await;
+        let parent = self.parents.read_for_step(&self.services, order.parent, order.at).await;
         let Some(Parent { execution: parent, memory: _memory }) = parent.map_err(failed)? else {
             return Ok(LaunchOutcome::Refused("The workflow's execution no longer exists.".to_owned()));
         };
@@ -423,7 +426,7 @@ impl WorkflowHost for NodeHost {
 
     async fn report(&self, _: Id, report: &StatusReport) -> Result<(), HostError> {
         let Some(status) = shown(report.status) else { return Ok(()) };
-        let execution = self.parents.read(&*self.services.store, report.execution).await;
+        let execution = self.parents.read(&self.services, report.execution).await;
         let Some(Parent { execution, memory: _memory }) = execution.map_err(failed)? else { return Ok(()) };
         if status.is_completed() {
             self.parents.forget(execution.id);
@@ -507,12 +510,14 @@ impl WorkflowHost for NodeHost {
         }
     }
 
-    async fn callback_url(&self, context: &Object, signal: &str) -> Result<KeyLookup, HostError> {
-        let Some(execution) = execution_id(context) else { return Ok(KeyLookup::Absent) };
-        match executions::wait::waits::callbacks::url(&self.services, execution, signal).await {
-            Ok(value) => Ok(KeyLookup::Value { value, secret: false }),
+    async fn callback_urls(&self, context: &Object, signals: &[String]) -> Result<Vec<KeyLookup>, HostError> {
+        let Some(execution) = execution_id(context) else { return Ok(vec![KeyLookup::Absent; signals.len()]) };
+        let found = |value: String| KeyLookup::Value { value, secret: false };
+        let refused = |error: DomainError| KeyLookup::Refused(error.to_string());
+        match executions::wait::waits::callbacks::urls(&self.services, execution, signals).await {
+            Ok(urls) => Ok(urls.into_iter().map(|url| url.map_or_else(refused, found)).collect()),
             Err(DomainError::Store(error)) if error.is_retryable() => Err(failed(error)),
-            Err(error) => Ok(KeyLookup::Refused(error.to_string())),
+            Err(error) => Ok(vec![refused(error); signals.len()]),
         }
     }
 

@@ -128,6 +128,48 @@ async fn wait_ends_by_time_kept_signal_or_timeout() -> Result<()> {
     Ok(())
 }
 
+/// Hands out a URL for each name, and then prints a file that the test has written meanwhile.
+const MANY_CALLBACKS: &str = "
+version: 1.0
+input: [names, file]
+tasks:
+  submit:
+    action: core.echo
+    input: {message: \"<% ctx(names).select(callback_url($)).join(' ') %>\"}
+    next: [{do: gate}]
+  gate:
+    action: core.wait signal=\"n7\"
+    next: [{do: print}]
+  print:
+    action: core.local
+    input: {cmd: cat <% ctx(file) %>}
+    next: [{publish: [{printed: <% result().stdout %>}]}]
+output: [{printed: \"<% ctx().get(printed) %>\"}]
+";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn callback_urls_up_to_the_limit_are_masked_in_tasks_that_never_got_them() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let parameters = json!({"names": {"type": "array"}, "file": {"type": "string"}});
+    bed.workflow("jobs", "orquesta", parameters, MANY_CALLBACKS).await?;
+    let file = bed.file("reply", "")?;
+    let input = |count: usize| json!({"names": Vec::from_iter((0..count).map(|n| format!("n{n}"))), "file": file});
+    let id = bed.api.run("default.jobs", input(500)).await?;
+    let paths = callback_path(&bed, &id).await?;
+    let paths = Vec::from_iter(paths.split(' '));
+    assert_eq!(std::collections::BTreeSet::from_iter(&paths).len(), 500);
+    std::fs::write(&file, paths[499])?;
+    call_back(&bed, paths[7], json!({}), 204).await?;
+    let masked = format!("/v1/callbacks/{id}/********");
+    assert_eq!(bed.becomes(&id, "succeeded").await["result"]["output"]["printed"], masked);
+    assert!(bed.children(&id).await?.iter().any(|task| task["result"]["stdout"] == masked));
+    for count in [501, 6_000] {
+        let result = bed.ends("default.jobs", input(count)).await?["result"].to_string();
+        assert!(result.contains("at most 500 callback URLs"), "{result}");
+    }
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn rerun_warns_of_callbacks() -> Result<()> {
     let bed = Bed::with_settings(&[]).await?;

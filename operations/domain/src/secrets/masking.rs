@@ -1,15 +1,16 @@
 //! Masking by value: the secrets of an execution are hidden wherever they occur in its parameters, result and output.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use model::Json;
-use model::execution::Parameters;
 use model::schema::MASK;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+use super::token_family;
 
 /// Minimum length in bytes of texts that are masked wherever they occur.
 const MIN_SECRET_BYTES: usize = 6;
@@ -42,6 +43,10 @@ impl SecretTexts {
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(String::as_str)
+    }
+
+    pub(crate) fn contains(&self, text: &str) -> bool {
+        self.0.contains(text)
     }
 
     /// Returns `true` if a text is short enough to occur by chance.
@@ -143,13 +148,17 @@ impl SecretTexts {
 #[derive(Default)]
 pub struct Masker {
     patterns: BTreeSet<String>,
+    /// The patterns that start the tokens of a family, each with the length of such a token.
+    stems: BTreeMap<String, usize>,
     /// Hides everything, because the secrets are unknown.
     hides_all: bool,
 }
 
 impl Masker {
     pub fn new(secrets: &SecretTexts) -> Self {
-        Self { patterns: secrets.0.iter().flat_map(|text| forms(text)).collect(), hides_all: false }
+        let stems: BTreeMap<String, usize> = secrets.iter().filter_map(token_family::stems).flatten().collect();
+        let patterns = secrets.0.iter().flat_map(|text| forms(text)).chain(stems.keys().cloned()).collect();
+        Self { patterns, stems, hides_all: false }
     }
 
     pub fn hiding_all() -> Self {
@@ -195,11 +204,11 @@ impl Masker {
 
     /// Masks the values of parameters, but not their names.
     #[must_use]
-    pub fn mask_parameters(&self, parameters: Parameters) -> Parameters {
+    pub fn mask_parameters(&self, parameters: Json) -> Json {
         if self.is_empty() {
             return parameters;
         }
-        parameters.map_values(|text| self.may_change(text), |value| self.mask_json(value))
+        parameters.map_members(|text| self.may_change(text), |value| self.mask_json(value))
     }
 
     /// Returns `false` if a JSON text has no secret. One with escapes may spell it differently, and has to be parsed.
@@ -242,7 +251,7 @@ impl Masker {
     /// Returns the places of secrets in order. Those that overlap are one place.
     fn find(&self, text: &str) -> Vec<Range<usize>> {
         let all = self.patterns.iter().flat_map(|pattern| occurrences(pattern, text));
-        let mut all: Vec<Range<usize>> = all.collect();
+        let mut all: Vec<Range<usize>> = all.chain(self.tokens(text).map(|(found, _)| found)).collect();
         all.sort_by_key(|found| found.start);
         let mut places: Vec<Range<usize>> = Vec::with_capacity(all.len());
         for found in all {
@@ -254,6 +263,16 @@ impl Masker {
         places
     }
 
+    /// Returns the places of the tokens of families, each with the length that it has when it is complete.
+    fn tokens<'a>(&'a self, text: &'a str) -> impl Iterator<Item = (Range<usize>, usize)> + 'a {
+        self.stems.iter().flat_map(move |(stem, &length)| {
+            occurrences(stem, text).map(move |Range { start, .. }| {
+                let present = text[start..].bytes().take(length).take_while(u8::is_ascii_alphanumeric).count();
+                (start..start + present, length)
+            })
+        })
+    }
+
     /// Returns the start of the longest end of the text with which a secret may begin; its length if there is none.
     fn unfinished(&self, text: &str) -> usize {
         let bytes = text.as_bytes();
@@ -261,7 +280,8 @@ impl Masker {
             let first = bytes.len().saturating_sub(pattern.len() - 1);
             (first..bytes.len()).find(|start| pattern.as_bytes().starts_with(&bytes[*start..]))
         };
-        self.patterns.iter().filter_map(start).min().unwrap_or(bytes.len())
+        let cut = self.tokens(text).filter(|(found, length)| found.end == bytes.len() && found.len() < *length);
+        self.patterns.iter().filter_map(start).chain(cut.map(|(found, _)| found.start)).min().unwrap_or(bytes.len())
     }
 }
 
@@ -351,13 +371,13 @@ mod tests {
         let records = r#"{"host":"web1.example.org","rack":12},"#.repeat(2_000);
         for last in ["0", "123456", r#""a hunter2""#, r#"{"hunter2":1}"#, r#""hunt\u0065r2""#, r#""a\\\"quote""#] {
             let text = format!(r#"{{"rows":[{records}{last}]}}"#);
-            let parameters: Parameters = serde_json::from_str(&text).unwrap();
+            let parameters = Json::deserialize_members(&mut serde_json::Deserializer::from_str(&text)).unwrap();
             let rows = Json::from_stored(text.as_bytes()).unwrap().get("rows").unwrap();
             for masker in [masker(&["hunter2", "123456", "a\"quote"]), Masker::hiding_all()] {
                 let expected = masker.mask(rows.to_value());
                 assert!(rows.is_large() && (last == "0" || rows != expected), "{last}");
                 assert!(masker.mask_json(rows.clone()) == expected, "{last}");
-                assert!(masker.mask_parameters(parameters.clone())["rows"] == expected, "{last}");
+                assert!(masker.mask_parameters(parameters.clone()).value()["rows"] == expected, "{last}");
             }
         }
     }

@@ -7,3 +7,4 @@ pub mod former_secrets;
 pub(crate) mod hidden_parts;
 pub mod http_credentials;
 pub mod masking;
+pub(crate) mod token_family;

@@ -67,6 +67,7 @@ impl Feature {
     pub const DIRECT_ASSIGNMENTS: Self = Self { name: "Shares and direct role assignments", since: 9 };
     pub const SCRIPT_PARAMETERS: Self = Self { name: "Parameters with env, option or verbatim", since: 9 };
     pub const ACCOUNTS: Self = Self { name: "User management", since: 9 };
+    pub const TOKEN_FAMILIES: Self = Self { name: "Masking callback URLs by their stem", since: 9 };
     pub const REMINDERS: Self = Self { name: "Reminders of approvals", since: 9 };
     pub const LONG_CRONTAB_STEPS: Self = Self { name: "A crontab step that exceeds its range", since: 9 };
     /// Older nodes can't parse such a timer.

@@ -23,6 +23,9 @@ use crate::chat::aliases::CompiledAliases;
 use crate::cluster::crash_guard::CrashGuard;
 use crate::cluster::jobs::{execution_job, instance_job};
 use crate::executions::admit::direct_start::DirectStarts;
+use crate::executions::admit::recursion::UncountedCalls;
+use crate::executions::record::inherited_secrets::InheritedSecretsCache;
+use crate::executions::record::large::LargeExecutions;
 use crate::executions::run::workflows::WorkflowService;
 use crate::executions::wait::choices::Listings;
 use crate::executions::wait::permits::PermitReleaser;
@@ -58,7 +61,10 @@ pub struct Services {
     pub due_rule_keys: Notify,
     /// The choices of parameters that actions have listed.
     pub listings: Listings,
+    pub(crate) inherited_secrets: InheritedSecretsCache,
+    pub(crate) uncounted_calls: UncountedCalls,
     pub direct_starts: DirectStarts,
+    pub(crate) large_executions: LargeExecutions,
     pub crash_guard: CrashGuard,
     pub leases: LeaseWatch,
     pub releases: PermitReleaser,
@@ -101,7 +107,10 @@ impl Services {
             backlog: Backlog::default(),
             due_rule_keys: Notify::new(),
             listings: Listings::default(),
+            inherited_secrets: InheritedSecretsCache::default(),
+            uncounted_calls: UncountedCalls::default(),
             direct_starts: DirectStarts::default(),
+            large_executions: LargeExecutions::default(),
             crash_guard: CrashGuard::default(),
             leases: LeaseWatch::default(),
             releases: PermitReleaser::new(coordinator.clone()),

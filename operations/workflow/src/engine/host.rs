@@ -14,6 +14,11 @@ use parking_lot::Mutex;
 use super::error::MAX_KEYS;
 use super::{ChildExecutionRequest, ControlRequest, EngineError, Result, StatusReport};
 
+/// Stands for a callback URL that isn't fetched yet. The evaluation is discarded, but goes on to find the other URLs.
+const PROVISIONAL_URL: &str = "https://squall.invalid/api/v1/callbacks/execution/token";
+/// Number of missing callback URLs at which an evaluation stops.
+const MAX_MISSING_CALLBACKS: usize = 1_000;
+
 /// Values of datastore keys, fetched before the expressions that read them are evaluated again.
 pub type DatastoreValues = HashMap<KeyRequest, KeyLookup>;
 
@@ -61,9 +66,9 @@ pub trait WorkflowHost: Send + Sync + Debug {
     /// Fetches datastore keys for the user that is named in `context`, the workflow's initial context.
     async fn fetch_keys(&self, context: &Object, keys: &[KeyRequest]) -> Result<DatastoreValues, HostError>;
 
-    /// Returns the URL that sends a signal to the workflow with this initial context.
-    async fn callback_url(&self, _context: &Object, _signal: &str) -> Result<KeyLookup, HostError> {
-        Ok(KeyLookup::Absent)
+    /// Returns one URL for each signal, which sends it to the workflow with this initial context.
+    async fn callback_urls(&self, _context: &Object, signals: &[String]) -> Result<Vec<KeyLookup>, HostError> {
+        Ok(vec![KeyLookup::Absent; signals.len()])
     }
 
     /// Returns the pack's configuration for the workflow with this initial context, or the reason why there is none.
@@ -156,7 +161,7 @@ impl<'a> StepKeys<'a> {
     /// if there were none. An evaluation that has reached the cleanup needs the cleanup's configuration.
     pub async fn fetch_missing(&mut self, is_cleanup: bool, context: impl FnOnce() -> Object) -> Result<bool> {
         let missing = self.keys.take_missing();
-        let signals = std::mem::take(self.missing_callbacks.get_mut());
+        let signals = Vec::from_iter(std::mem::take(self.missing_callbacks.get_mut()));
         let is_config_missing = std::mem::take(self.is_config_missing.get_mut());
         if missing.is_empty() && signals.is_empty() && !is_config_missing {
             // Only now is it certain that no missing key has led to the cleanup.
@@ -174,10 +179,10 @@ impl<'a> StepKeys<'a> {
         if is_config_missing {
             self.config = Some(self.host.pack_config(&context, false).await?);
         }
-        for signal in signals {
-            let url = self.host.callback_url(&context, &signal).await?;
-            self.callback_urls.insert(signal, url);
-            self.count += 1;
+        if !signals.is_empty() {
+            let urls = self.host.callback_urls(&context, &signals).await?;
+            self.count += signals.len();
+            self.callback_urls.extend(signals.into_iter().zip(urls));
         }
         let fetched = self.host.fetch_keys(&context, &missing).await?;
         if fetched.is_empty() && !missing.is_empty() {
@@ -196,8 +201,12 @@ impl KeySource for StepKeys<'_> {
 
     fn callback_url(&self, signal: &str) -> KeyLookup {
         self.callback_urls.get(signal).cloned().unwrap_or_else(|| {
-            self.missing_callbacks.lock().insert(signal.to_owned());
-            KeyLookup::Unknown
+            let mut missing = self.missing_callbacks.lock();
+            missing.insert(signal.to_owned());
+            if missing.len() >= MAX_MISSING_CALLBACKS {
+                return KeyLookup::Unknown;
+            }
+            KeyLookup::Value { value: PROVISIONAL_URL.to_owned(), secret: false }
         })
     }
 

@@ -11,7 +11,7 @@ use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion};
 use crate::access::rights;
 use crate::executions::admit::untrusted;
 use crate::executions::pools::PoolRequest;
-use crate::executions::record::secrets::ExecutionSecrets;
+use crate::executions::record::inherited_secrets::InheritedSecrets;
 use crate::executions::wait::window;
 use crate::secrets::external_secrets::check_rerun;
 use crate::{Result, Services};
@@ -99,7 +99,7 @@ impl<'a> Task<'a> {
         self.context.server.acting_team = parent.context.server.acting_team.clone();
         let notify_authors = parent.authors.iter().chain(&parent.notify_authors).filter(|_| self.notify.is_some());
         let notify_authors = BTreeSet::from_iter(notify_authors.cloned()).into_iter().collect();
-        let ExecutionSecrets { texts, placeholders, .. } = ExecutionSecrets::open(services, parent)?;
+        let InheritedSecrets { texts, placeholders } = InheritedSecrets::of(services, parent)?;
         let in_context = untrusted::text_of(services, parent).in_context;
         let in_result = parent.behavior.has_untrusted_results;
         Ok(ExecutionRequest {

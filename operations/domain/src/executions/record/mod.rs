@@ -3,6 +3,8 @@
 pub mod ancestors;
 pub mod files;
 pub mod hosts;
+pub(crate) mod inherited_secrets;
+pub mod large;
 pub mod results;
 pub mod secrets;
 pub mod unfinished;

@@ -10,6 +10,7 @@ use model::{Execution, Id, Object};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::inherited_secrets::InheritedSecrets;
 use super::update::update;
 use crate::executions::show::mask;
 use crate::secrets::external_secrets::Placeholder;
@@ -84,12 +85,12 @@ fn unreadable(execution: Id, reason: &str) -> DomainError {
     DomainError::Invalid(format!("The secret parameters of execution {execution} can't be read: {reason}"))
 }
 
-/// Returns the parameters in clear.
+/// Returns the parameters in clear. Each call parses the large ones.
 pub fn parameters<'a>(services: &Services, execution: &'a Execution) -> Result<Cow<'a, Object>> {
     if execution.secrets.is_none() {
-        return Ok(Cow::Borrowed(&execution.parameters));
+        return Ok(execution.parameters.object());
     }
-    let mut parameters = Object::clone(&execution.parameters);
+    let mut parameters = execution.parameters.object().into_owned();
     let mut secrets = ExecutionSecrets::open(services, execution)?;
     for (name, value) in &mut parameters {
         *value = secrets.take_parameter(execution.id, name, value.take())?;
@@ -114,19 +115,15 @@ pub fn protect(
     let mut is_changed = secrets.texts.extend(texts);
     let hidden = hidden.unwrap_or_default();
     for (name, masked) in &hidden {
-        secrets.texts.add_hidden(masked, execution.parameters.get(name).unwrap_or(&Value::Null));
+        secrets.texts.add_hidden(masked, &execution.parameters.member(name).unwrap_or_default());
     }
-    let masker = Masker::new(&secrets.texts);
-    let mut by_schemas = Object::clone(&execution.parameters);
-    by_schemas.extend(hidden);
-    for (name, masked) in by_schemas {
-        let masked = masker.mask(masked);
-        let is_hidden = execution.parameters.get(&name).is_some_and(|stored| !stored.is_null() && *stored != masked);
-        if is_hidden && let Some(stored) = execution.parameters.to_mut().get_mut(&name) {
+    let shown = Masker::new(&secrets.texts).mask_parameters(execution.parameters.replacing(hidden));
+    for (name, masked) in shown.into_fields().unwrap_or_default() {
+        if let Some(stored) = execution.parameters.get(&name).filter(|stored| !stored.is_null() && *stored != masked) {
             // It may have been masked before.
-            let clear = secrets.take_parameter(execution.id, &name, stored.clone())?;
-            secrets.add_parameter(services, name, &masked, clear);
-            *stored = masked;
+            let clear = secrets.take_parameter(execution.id, &name, stored.into_value())?;
+            secrets.add_parameter(services, name.clone(), &masked.value(), clear);
+            execution.parameters.insert(&name, masked);
             is_changed = true;
         }
     }
@@ -139,7 +136,8 @@ pub fn protect(
 
 /// Adds texts to the secrets of an execution. Returns `false` if it has them already, or if they can't be stored yet.
 pub fn add_texts(services: &Services, execution: &mut Execution, texts: &SecretTexts) -> Result<bool> {
-    if texts.is_empty() {
+    let has_all = |known: InheritedSecrets| texts.iter().all(|text| known.texts.contains(text));
+    if texts.is_empty() || InheritedSecrets::cached(services, execution).is_some_and(has_all) {
         return Ok(false);
     }
     protect(services, execution, [None, None], texts)
