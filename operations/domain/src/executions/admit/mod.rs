@@ -49,7 +49,7 @@ mod null_texts;
 mod prepare;
 pub mod reapproval;
 pub(crate) mod recheck;
-mod recursion;
+pub(crate) mod recursion;
 pub mod renewal;
 mod repeat;
 mod request;
