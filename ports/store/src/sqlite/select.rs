@@ -10,6 +10,9 @@ use super::{alternatives, clamp};
 use crate::histogram::Histogram;
 use crate::query::{Condition, Order, Query, prefix_upper_bound};
 
+/// A field that has the same value in nearly all resources. Without statistics, SQLite considers its index selective.
+const ENABLED: &str = "enabled";
+
 /// Selects from the matching documents in the query's order. `what` is the start of the statement, up to its columns.
 pub(super) fn ordered(what: &str, table: &Table, query: &Query) -> Statement {
     if let Some(select) = far_page(what, table, query).or_else(|| alternatives::page(what, table, query)) {
@@ -111,10 +114,17 @@ pub(super) fn push_matches(select: &mut Statement, what: &str, table: &Table, qu
         let is_only_filter = match cond {
             // Most documents lack the field, so an index for the other condition is better.
             Condition::Absent(_) if has_value => true,
+            Condition::Eq(ENABLED, _) if query.conds.iter().any(|other| is_selective(table, other)) => true,
             cond => cond.field().is_some_and(|field| listed.contains(&field)),
         };
         push_condition(select, cond, if is_only_filter { "+k_" } else { "k_" });
     }
+}
+
+/// Returns `true` if an index finds the condition's values, and they are rarer than those of [`ENABLED`].
+fn is_selective(table: &Table, cond: &Condition) -> bool {
+    let (Condition::Eq(field, _) | Condition::In(field, _)) = cond else { return false };
+    *field != ENABLED && table.collection.indexes.iter().any(|index| index.fields[0] == *field)
 }
 
 /// Returns the fields that the index with the query's order covers, if the query excludes the documents that this index
@@ -372,6 +382,22 @@ mod tests {
             // The index finds the value at which the page starts. Any index counts the few documents with this value.
             assert!(plan.contains(&format!("COVERING INDEX {index}")), "{far:?}: {plan}");
             assert!(plan.contains("k_start_timestamp<?)") && !plan.contains("SCAN executions"), "{far:?}: {plan}");
+        }
+    }
+
+    #[test]
+    fn enabled_rules_are_found_by_their_triggers() {
+        let tables = Tables::new(&[model::Rule::COLLECTION]);
+        let connection = Connection::open_in_memory().unwrap();
+        schema::prepare(&connection, &tables).unwrap();
+        let table = tables.get(model::Rule::COLLECTION).unwrap();
+        for (rules, index) in [
+            (Query::eq("trigger", "a"), "i_rules__trigger"),
+            (Query::filter(Condition::among("trigger", ["a", "b"])), "i_rules__trigger"),
+            (Query::all(), "i_rules__enabled"),
+        ] {
+            let plan = plan(&connection, documents(table, &rules.and(Condition::Eq("enabled", true.into()))));
+            assert!(plan.contains(index), "{plan}");
         }
     }
 
