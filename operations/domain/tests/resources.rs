@@ -12,7 +12,7 @@ use model::{Action, Id, Invocation, Object, Rule, RunnerType, Scope, Trigger, Tr
 use serde_json::json;
 use store::{Query, StoreExt};
 
-fn rule(name: &str, url: &str) -> RuleInput {
+pub fn rule(name: &str, url: &str) -> RuleInput {
     let rule = Rule {
         id: Id::from_bytes([0; 12]),
         uid: format!("rule:p:{name}"),

@@ -18,6 +18,7 @@ use model::{
     PackDeployment, Policy, Pool, PoolName, Resource, ResourceSnapshot, Route, Rule, RuleBreaker, RuleMute, RunnerType,
     Trigger, TriggerType, WebhookSettings, WorkflowLanguage, has_text,
 };
+use parking_lot::Mutex;
 use serde_json::Value;
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
 use tokio_util::sync::CancellationToken;
@@ -29,6 +30,11 @@ use cache::Cache;
 /// Maximum time until a change takes effect whose event was lost: the node that wrote it may have crashed before it
 /// published the event, or may not know that the write succeeded.
 const REFRESH: Duration = Duration::from_secs(60);
+/// Collections that a refresh keeps while they are known to be unchanged. Otherwise an occasional event would pay for
+/// reading and compiling all rules of its trigger. Other entries are cheap to read again, and dropping them frees memory.
+const KEPT_WHILE_UNCHANGED: [&str; 3] = [Rule::COLLECTION.name, Trigger::COLLECTION.name, TriggerType::COLLECTION.name];
+
+type TriggersByUrl = HashMap<String, Arc<Vec<Arc<Trigger>>>>;
 
 /// An action with its runner type, and everything that is computed from both only once.
 #[derive(Debug, Clone)]
@@ -84,6 +90,8 @@ pub fn registered_revision(deployment: &PackDeployment) -> Id {
 pub struct Catalog {
     store: Arc<dyn Store>,
     caches: Caches,
+    /// The [`Store::change_count`] of collections at the last refresh.
+    change_counts: Mutex<HashMap<&'static str, u64>>,
     pub(crate) datastore_usage: DatastoreUsage,
 }
 
@@ -97,7 +105,7 @@ struct Caches {
     brakes: Cache<Arc<Brakes>>,
     triggers: Cache<Arc<Trigger>>,
     triggers_by_type: Cache<Arc<Vec<Arc<Trigger>>>>,
-    webhooks: Cache<Arc<Vec<Arc<Trigger>>>>,
+    webhooks: Cache<Arc<TriggersByUrl>>,
     webhook_settings: Cache<Arc<HashMap<String, Arc<WebhookSettings>>>>,
     trigger_types: Cache<Arc<TriggerType>>,
     all_policies: Cache<Arc<Vec<Arc<Policy>>>>,
@@ -152,7 +160,12 @@ impl Caches {
 
 impl Catalog {
     pub fn new(store: Arc<dyn Store>) -> Self {
-        Self { store, caches: Caches::default(), datastore_usage: DatastoreUsage::default() }
+        Self {
+            store,
+            caches: Caches::default(),
+            change_counts: Mutex::default(),
+            datastore_usage: DatastoreUsage::default(),
+        }
     }
 
     async fn one<T: Resource>(&self, field: &'static str, value: &str) -> Result<Option<Arc<T>>, StoreError> {
@@ -229,10 +242,14 @@ impl Catalog {
     pub async fn webhook(&self, url: &str) -> Result<Option<Arc<Vec<Arc<Trigger>>>>, StoreError> {
         let load = async {
             let all = self.triggers_of_type(Trigger::WEBHOOK_TYPE).await?;
-            let found: Vec<_> = all.iter().filter(|trigger| trigger.webhook_url() == Some(url)).cloned().collect();
-            Ok((!found.is_empty()).then(|| Arc::new(found)))
+            let mut by_url = TriggersByUrl::new();
+            for trigger in all.iter() {
+                let Some(url) = trigger.webhook_url() else { continue };
+                Arc::make_mut(by_url.entry(url.to_owned()).or_default()).push(trigger.clone());
+            }
+            Ok(Some(Arc::new(by_url)))
         };
-        self.caches.webhooks.get(url, load).await
+        Ok(self.caches.webhooks.get("", load).await?.and_then(|all| all.get(url).cloned()))
     }
 
     /// Returns the settings of a webhook's URL, if they are enabled. Those of all URLs are one entry of the cache, because
@@ -340,8 +357,19 @@ impl Catalog {
         self.caches.forget(name);
     }
 
-    /// Removes resources that other nodes changed, until canceled. Clears the whole cache after lost events, and at an
-    /// interval.
+    /// Removes all resources that may have changed without an event.
+    pub fn refresh(&self) {
+        let mut known = self.change_counts.lock();
+        for collection in model::COLLECTIONS {
+            let name = collection.name;
+            let count = self.store.change_count(collection).filter(|_| KEPT_WHILE_UNCHANGED.contains(&name));
+            if count.is_none_or(|count| known.insert(name, count) != Some(count)) {
+                self.caches.forget(name);
+            }
+        }
+    }
+
+    /// Removes resources that other nodes changed, until canceled. Refreshes after lost events, and at an interval.
     pub async fn follow(&self, bus: &dyn Bus, cancel: CancellationToken) {
         self.follow_every(REFRESH, bus, cancel).await;
     }
@@ -362,7 +390,7 @@ impl Catalog {
             match event.as_deref() {
                 Some(Event::Content { collection, .. }) => self.caches.forget(collection),
                 Some(_) => {}
-                None => model::COLLECTIONS.iter().for_each(|collection| self.caches.forget(collection.name)),
+                None => self.refresh(),
             }
         }
     }
