@@ -4,11 +4,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use auth::rbac::{roles_of, stored_teams};
+use auth::rbac::{roles_with_teams, stored_teams};
 use auth::{Grants, Permission, Target, TtlCache};
 use domain::access::rights::UserRights;
 use domain::{DomainError, Rbac};
-use model::{Principal, RbacSwitch, Teams};
+use model::{Principal, RbacSwitch, Resource, Team, Teams};
 use store::{Store, StoreError, StoreExt};
 
 /// TTL of cached grants: the delay before this node sees a change of roles of which it wasn't told, such as by
@@ -31,8 +31,21 @@ struct Directory {
     store: Arc<dyn Store>,
     grants: TtlCache<String, Arc<Grants>>,
     teams: TtlCache<(), Arc<Teams>>,
+    /// By the [`Store::change_count`] from before they were read.
+    teams_by_change: TtlCache<u64, Arc<Teams>>,
     /// `None` if the configuration has turned RBAC on.
     switch: Option<KnownSwitch>,
+}
+
+impl Directory {
+    /// Returns the teams as they are stored now. Grants made from older ones would outlast a change by more than their TTL.
+    async fn current_teams(&self) -> Result<Arc<Teams>, StoreError> {
+        let read = async { stored_teams(self.store.as_ref()).await.map(Arc::new) };
+        match self.store.change_count(Team::COLLECTION) {
+            Some(count) => self.teams_by_change.get_or_load(count, read).await,
+            None => read.await,
+        }
+    }
 }
 
 /// This node's knowledge of the stored switch. That it is on stays true, but that it is off expires.
@@ -63,6 +76,7 @@ impl Access {
             store,
             grants: TtlCache::new(MAX_CACHED_USERS, GRANT_CACHE_TTL),
             teams: TtlCache::new(CACHED_GENERATIONS, GRANT_CACHE_TTL),
+            teams_by_change: TtlCache::new(CACHED_GENERATIONS, GRANT_CACHE_TTL),
             switch,
         };
         Self { directory: Some(Arc::new(directory)), isolation }
@@ -105,7 +119,8 @@ impl Access {
     pub async fn grants(&self, user: &str) -> Result<Arc<Grants>, StoreError> {
         let Some(directory) = self.enforced().await? else { return Ok(Arc::new(Grants::everything())) };
         let read = async {
-            let roles = roles_of(directory.store.as_ref(), user).await;
+            let teams = Box::pin(directory.current_teams()).await?;
+            let roles = roles_with_teams(directory.store.as_ref(), user, &teams).await;
             roles.map(|roles| Arc::new(Grants::from_roles(&roles)))
         };
         directory.grants.get_or_load(user.to_owned(), read).await
@@ -234,5 +249,23 @@ impl UserRights for Access {
 
     async fn can_view_key(&self, principal: Principal<'_>, uid: &str) -> Result<bool, DomainError> {
         Ok(self.grants_of(principal).await?.can_on(Permission::KeyValuePairView, &Target::plain(uid)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn teams_are_read_once_for_all_users_and_again_after_a_change() {
+        let store = Arc::new(store::SqliteStore::temporary().await.unwrap());
+        let access = Access::rbac(store.clone(), false);
+        let directory = access.directory.as_deref().unwrap();
+        let first = directory.current_teams().await.unwrap();
+        assert!(Arc::ptr_eq(&first, &directory.current_teams().await.unwrap()));
+
+        let team = serde_json::json!({"id": Team::derive_id("db"), "name": "db", "packs": ["db"], "viewers": ["ana"]});
+        store.insert(&serde_json::from_value::<Team>(team).unwrap()).await.unwrap();
+        assert!(access.grants("ana").await.unwrap().can_on(Permission::PackView, &Target::pack("db")));
     }
 }

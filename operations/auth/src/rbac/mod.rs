@@ -20,7 +20,7 @@ pub use definitions::{DefinitionError, Definitions};
 pub use explain::find_reason;
 pub use grants::{Grants, Target};
 pub use permissions::{Permission, ResourceKind};
-pub use stored::{roles_of, stored_definitions, stored_teams};
+pub use stored::{roles_of, roles_with_teams, stored_definitions, stored_teams};
 pub use teams::TeamScope;
 pub use warnings::role_warnings;
 

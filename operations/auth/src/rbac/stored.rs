@@ -11,12 +11,17 @@ use super::teams::team_roles;
 
 /// Returns the roles that are assigned to a user, and those of the user's teams and shares.
 pub async fn roles_of(store: &dyn Store, user: &str) -> Result<Vec<Role>, StoreError> {
+    roles_with_teams(store, user, &stored_teams(store).await?).await
+}
+
+/// Like [`roles_of`], for a caller that already has the stored teams.
+pub async fn roles_with_teams(store: &dyn Store, user: &str, teams: &Teams) -> Result<Vec<Role>, StoreError> {
     let assignments = store.find_all::<RoleAssignment>(&Query::eq("user", user)).await?;
     let of_stored = assignments.iter().filter(|assignment| shared_action(assignment).is_none());
     let names = of_stored.map(|assignment| Key::from(assignment.role.as_str())).collect();
     let roles = store.find_all::<Role>(&Query::filter(Condition::In("name", names))).await?;
     let assignments: Vec<_> = assignments.into_iter().map(|row| row.doc).collect();
-    let of_teams = team_roles(&stored_teams(store).await?, user, &assignments);
+    let of_teams = team_roles(teams, user, &assignments);
     let of_shares = assignments.iter().filter_map(shared_action).map(shares::role);
     Ok(roles.into_iter().map(|role| role.doc).chain(of_teams).chain(of_shares).collect())
 }
