@@ -27,7 +27,7 @@ struct InspectedDefinition {
 
 /// Inspected definitions by their texts, because most workflows run again and again.
 static INSPECTED: LazyLock<TextCache<Result<Arc<InspectedDefinition>, LoadError>>> = LazyLock::new(|| {
-    TextCache::by_size(256, 1 << 20, |text, read| {
+    TextCache::by_size(1024, 4 << 20, |text, read| {
         let size = read.as_ref().map_or(0, |inspected| inspected.size);
         size.max(text.len())
     })

@@ -22,7 +22,7 @@ pub struct Program {
 }
 
 /// Programs by their definitions as JSON.
-static PROGRAMS: LazyLock<TextCache<Arc<Program>>> = LazyLock::new(|| TextCache::new(256, 1 << 20));
+static PROGRAMS: LazyLock<TextCache<Arc<Program>>> = LazyLock::new(|| TextCache::new(1024, 4 << 20));
 
 impl Program {
     pub fn new(definition: Definition) -> Self {
