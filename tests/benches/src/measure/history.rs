@@ -108,7 +108,7 @@ pub async fn fill(data: &Path, count: usize) -> Result<()> {
 
 /// Stores copies of a stopped node's executions without a parent, of each in turn. Each copy is older than the one
 /// before. `change` gets the number of each copy. Returns the open store, and the ids of the copies.
-async fn copy_executions(
+pub async fn copy_executions(
     data: &Path,
     count: usize,
     change: impl Fn(usize, &mut Execution),
