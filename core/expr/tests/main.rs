@@ -8,4 +8,5 @@ mod function_names;
 mod jinja2;
 mod limits;
 mod placeholders;
+mod rule_index;
 mod unparsed;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use domain::Services;
 use domain::services::catalog::Plan;
 use domain::services::compiled::{Compile, Compiled};
-use expr::criteria::{CompiledCriteria, Selector};
+use expr::criteria::{CompiledCriteria, RuleIndex, Selector};
 use model::resource::to_object;
 use model::{Id, ResourceSnapshot, Rule, Trigger, TriggerType};
 use parking_lot::Mutex;
@@ -33,6 +33,7 @@ pub(super) struct TriggerRules {
     pub trigger_type_snapshot: Arc<ResourceSnapshot>,
     /// In the order of enforcement.
     pub rules: Vec<CompiledRule>,
+    pub index: RuleIndex,
 }
 
 #[derive(Debug)]
@@ -118,6 +119,7 @@ impl Compile for TriggerRules {
             snapshot: RuleSnapshot::default(),
             rule: rule.clone(),
         });
+        let rules = Vec::from_iter(rules);
         let (trigger, trigger_type) = (&source.trigger, &source.trigger_type);
         let shown_trigger = api::triggers::Trigger::from(&**trigger);
         // Unlike the list of trigger types, executions also show an empty `metadata_file`.
@@ -129,7 +131,8 @@ impl Compile for TriggerRules {
                 .map_or_else(|| trigger.type_ref.clone(), |found| found.name.clone()),
             trigger_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&shown_trigger)))),
             trigger_type_snapshot: Arc::new(ResourceSnapshot::new(type_body)),
-            rules: rules.collect(),
+            index: RuleIndex::new(rules.iter().map(|rule| (&*rule.criteria, &rule.selector))),
+            rules,
             source,
         }
     }

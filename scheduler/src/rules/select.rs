@@ -1,6 +1,5 @@
 //! Selects the rules that a trigger instance fires.
 
-use std::cell::LazyCell;
 use std::sync::Arc;
 
 use budget::{Budget, LimitExceeded};
@@ -98,9 +97,11 @@ type Decided = (usize, Option<Result<MatchOutcome, MatchError>>);
 
 /// Matches either the standard rules or the backstop rules. Leaves out those that don't match and have no errors.
 fn decide(rules: &TriggerRules, instance: &TriggerInstance, backstops: bool, now: Timestamp) -> Vec<Decided> {
-    let rules = rules.rules.iter().enumerate().filter(|(_, rule)| rule.is_backstop == backstops);
     let keys = FetchedKeys::default();
-    let input = LazyCell::new(|| MatchInput::new(&instance.payload, &keys, now));
+    let input = MatchInput::new(&instance.payload, &keys, now);
+    let event = rules.index.look_up(&input);
+    let candidates =
+        rules.rules.iter().enumerate().filter(|(index, rule)| rule.is_backstop == backstops && !event.excludes(*index));
     let decide_one = |(index, rule): (usize, &CompiledRule)| {
         if !rule.rule.flow.is_empty() {
             return Some((index, None));
@@ -113,5 +114,15 @@ fn decide(rules: &TriggerRules, instance: &TriggerInstance, backstops: bool, now
         let is_final = keys.take_missing().is_empty() && exceeded != Some(LimitExceeded::Node);
         Some((index, is_final.then_some(decided)))
     };
-    rules.filter_map(decide_one).collect()
+    let mut decided: Vec<Decided> = candidates.filter_map(decide_one).collect();
+    // Rules with flow control come last, so that a long list can't use up the time of the others.
+    decided.retain(|(index, _)| {
+        let CompiledRule { rule, criteria, selector, .. } = &rules.rules[*index];
+        if rule.flow.is_empty() {
+            return true;
+        }
+        let (may_concern, exceeded) = Budget::observe(|| event.may_concern(*index, criteria, selector));
+        !keys.take_missing().is_empty() || may_concern || exceeded.is_some()
+    });
+    decided
 }

@@ -7,6 +7,7 @@
 //! what each criterion decides.
 
 mod error;
+mod index;
 mod input;
 mod operators;
 mod pattern;
@@ -22,6 +23,7 @@ use serde_json::Value;
 
 use crate::jsonpath::{JsonPath, PathError};
 pub use error::{MatchError, OperatorError};
+pub use index::{IndexedEvent, RuleIndex};
 pub use input::MatchInput;
 use operators::Operator;
 pub use operators::{names as operator_names, pattern_seconds};
@@ -240,6 +242,7 @@ impl Criterion {
             (_, Some(pattern), _) => pattern.matches(value),
             (_, _, Some(search)) => search.evaluate(value, input, failures),
             (Operator::MatchText(operator), ..) => TextPattern::new(*operator, &pattern).matches(value),
+            (Operator::Equals, ..) => Ok(!pattern.is_null() && operators::equal(value, &pattern)),
             (Operator::CompareNullable(compare), ..) => Ok(compare(value, &pattern)),
             (Operator::Compare(compare), ..) if !pattern.is_null() => compare(value, &pattern, input.now),
             (Operator::Compare(_) | Operator::Search, ..) => Ok(false),

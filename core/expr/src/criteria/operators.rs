@@ -13,6 +13,8 @@ use super::text_pattern::TextOperator;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Operator {
+    /// Can be indexed. A pattern of null never matches.
+    Equals,
     /// Compares the payload's value with the rule's pattern, which may be null.
     CompareNullable(fn(&Value, &Value) -> bool),
     /// Compares the payload's value with the rule's pattern. A pattern of null never matches.
@@ -21,7 +23,7 @@ pub(super) enum Operator {
     Search,
 }
 
-use Operator::{Compare, CompareNullable, MatchText, Search};
+use Operator::{Compare, CompareNullable, Equals, MatchText, Search};
 
 /// All operators by their names, in the order of the API's error message.
 const OPERATORS: &[(&str, Operator)] = &[
@@ -29,7 +31,7 @@ const OPERATORS: &[(&str, Operator)] = &[
     ("matchregex", MatchText(TextOperator::MatchRegex)),
     ("regex", MatchText(TextOperator::Regex)),
     ("iregex", MatchText(TextOperator::IRegex)),
-    ("eq equals", Compare(|value, pattern, _| Ok(equal(value, pattern)))),
+    ("eq equals", Equals),
     ("neq nequals", CompareNullable(|value, pattern| !equal(value, pattern))),
     ("ieq iequals", Compare(|value, pattern, _| Ok(lower(value)? == lower(pattern)?))),
     ("contains", Compare(|value, pattern, _| is_in(pattern, value))),
@@ -89,7 +91,7 @@ fn numeric(value: &Value) -> Option<serde_json::Number> {
 }
 
 /// Python's `==`: booleans are 0 and 1, numbers of any kind compare by value.
-fn equal(a: &Value, b: &Value) -> bool {
+pub(super) fn equal(a: &Value, b: &Value) -> bool {
     if let (Some(a), Some(b)) = (numeric(a), numeric(b)) {
         return compare_numbers(&a, &b) == Some(Equal);
     }

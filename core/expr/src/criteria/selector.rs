@@ -14,7 +14,7 @@ use crate::jinja::{is_template, render_value};
 use crate::jsonpath::JsonPath;
 use crate::keys::EmptyKeySource;
 
-const MAX_ITEMS: usize = 10_000;
+pub(super) const MAX_ITEMS: usize = 10_000;
 const MAX_KEY_BYTES: usize = 256;
 /// Approximate length of the part that a shortened key keeps.
 const KEY_PREFIX_BYTES: usize = 100;
@@ -83,15 +83,15 @@ impl SelectorError {
 /// Finds the elements of an event that concern a rule.
 #[derive(Debug)]
 pub struct Selector {
-    for_each: Option<ListPath>,
+    pub(super) for_each: Option<ListPath>,
     key: Option<Value>,
-    cancel_when: Option<CompiledCriteria>,
+    pub(super) cancel_when: Option<CompiledCriteria>,
 }
 
 /// The value of `for_each`.
-#[derive(Debug)]
-struct ListPath {
-    text: String,
+#[derive(Debug, Clone)]
+pub(super) struct ListPath {
+    pub(super) text: String,
     /// Starts at the payload; `None` if the text isn't a path below `trigger`.
     path: Option<JsonPath>,
 }
@@ -102,7 +102,7 @@ impl ListPath {
     }
 
     /// Returns the items of the list from the index `from` on, at most `limit`.
-    fn items(&self, payload: &Json, from: usize, limit: usize) -> Result<Vec<Json>, String> {
+    pub(super) fn items(&self, payload: &Json, from: usize, limit: usize) -> Result<Vec<Json>, String> {
         let text = &self.text;
         let missing = || format!("for_each: the event has no {text}");
         let check = |count: usize| match count {
@@ -195,20 +195,29 @@ impl Selector {
         criteria: &CompiledCriteria,
         input: &MatchInput<'_>,
     ) -> Result<Option<Selection>, String> {
-        budget::check_time().map_err(|limit| limit.to_string())?;
-        let effect = if self.cancels(rule, input)? {
-            Effect::Cancels
-        } else {
-            let outcome = criteria.matches(input).map_err(|error| error.to_string())?;
-            if !outcome.matched {
-                return outcome.failures.first().map_or(Ok(None), |failure| Err(failure.text(rule)));
-            }
-            Effect::Fires
-        };
+        let Some(effect) = self.effect(rule, criteria, input)? else { return Ok(None) };
         Ok(Some(Selection {
             key: self.render_key(input).map_err(|error| format!("{}{error}", Self::KEY_ERROR))?,
             effect,
         }))
+    }
+
+    /// Returns `None` if the element doesn't concern the rule.
+    pub(super) fn effect(
+        &self,
+        rule: &str,
+        criteria: &CompiledCriteria,
+        input: &MatchInput<'_>,
+    ) -> Result<Option<Effect>, String> {
+        budget::check_time().map_err(|limit| limit.to_string())?;
+        if self.cancels(rule, input)? {
+            return Ok(Some(Effect::Cancels));
+        }
+        let outcome = criteria.matches(input).map_err(|error| error.to_string())?;
+        if outcome.matched {
+            return Ok(Some(Effect::Fires));
+        }
+        outcome.failures.first().map_or(Ok(None), |failure| Err(failure.text(rule)))
     }
 
     /// Returns whether `cancel_when` matches. Events that fire often lack its fields, so that is no error.
@@ -270,7 +279,7 @@ fn starts_at(path: &str, variable: &str) -> bool {
 }
 
 /// Returns `true` if a criterion on `trigger` shows that the event isn't meant for the rule, so it needs no list.
-fn excludes_event(criteria: &CompiledCriteria, input: &MatchInput<'_>) -> bool {
+pub(super) fn excludes_event(criteria: &CompiledCriteria, input: &MatchInput<'_>) -> bool {
     let excludes = |criterion: &Criterion| {
         let mut failures = Vec::new();
         criterion.evaluate(input, &mut failures) == Ok(false) && failures.is_empty()
