@@ -16,5 +16,6 @@ pub mod resource_origins;
 mod route_files;
 pub(crate) mod switches;
 pub(crate) mod synced_file;
+mod trigger_locks;
 pub mod unregister;
 pub(crate) mod upsert;

@@ -17,6 +17,7 @@ use store::{Condition, Query, StoreError, StoreExt};
 
 use super::overrides::Overrides;
 use super::pack_resource::{PackResource, ResourceKey};
+use super::trigger_locks::TriggerLocks;
 use super::upsert::{Upsert, upsert};
 use crate::checks::{self, TeamLimits};
 use crate::kind::Kind;
@@ -44,6 +45,7 @@ pub struct PackRegistration<'a> {
     pub kept_states: BTreeMap<ResourceKey, bool>,
     /// The configuration, once it is registered from this node's file.
     pub registered_config: OnceLock<Config>,
+    pub trigger_locks: TriggerLocks,
     /// Fails at the first bad file, instead of skipping it.
     pub strict: bool,
     /// Only checks the files, and registers nothing.
@@ -74,6 +76,7 @@ impl<'a> PackRegistration<'a> {
             changed_files: BTreeSet::new(),
             kept_states: BTreeMap::new(),
             registered_config: OnceLock::new(),
+            trigger_locks: TriggerLocks::default(),
             strict: false,
             dry: true,
         })
@@ -418,7 +421,9 @@ impl<'a> PackRegistration<'a> {
 
     async fn rule(&self, query: &Query, input: RuleInput) -> Result<()> {
         let services = self.services;
-        let old = match services.store.find_first::<Rule>(query).await? {
+        let old = services.store.find_first::<Rule>(query).await?;
+        let _guard = self.trigger_locks.lock(services, &input, old.as_ref().map(|old| &old.doc)).await?;
+        let old = match old {
             Some(old) => old,
             None => match rules::create(services, input.clone()).await {
                 // Another registration came first. If there still is no such rule, the conflict is permanent.
