@@ -6,11 +6,15 @@ use std::time::{Duration, Instant};
 use http::header::HeaderName;
 use model::{Id, Resource, Versioned};
 use serde::Serialize;
+use store::Document;
 
-use super::{DocumentPages, List, RequestContext, Response, Result};
+use super::{List, RequestContext, Response, Result, Scan};
+use crate::lookup;
 
-/// Maximum number of documents that are read for a response.
-const MAX_READ: u64 = 2000;
+/// Maximum number of documents that are parsed for a response.
+const MAX_PARSED: u64 = 2000;
+/// Maximum number of documents that a response skips by their stored text.
+const MAX_SKIPPED: u64 = 48_000;
 /// Time after which a response has what was found so far.
 const MAX_TIME: Duration = Duration::from_secs(1);
 /// The last document that was read, for `after`, if there may be more.
@@ -18,6 +22,11 @@ const NEXT: HeaderName = HeaderName::from_static("x-next");
 
 pub trait RowSearch<T>: Send + Sync {
     type Row: Serialize + Send;
+
+    /// Returns `true` if the stored text shows that a document doesn't fit. That must not depend on a secret in it.
+    fn skips(&self, _ctx: &RequestContext, _document: &Document) -> impl Future<Output = bool> + Send {
+        std::future::ready(false)
+    }
 
     /// Returns the row of a document if it fits.
     fn row(
@@ -34,28 +43,32 @@ pub async fn list_found<T: Resource, S: RowSearch<T>>(
     search: &S,
 ) -> Result<Response<Vec<S::Row>>> {
     let begun = Instant::now();
-    let limit = list.page.limit.unwrap_or(MAX_READ);
+    let limit = list.page.limit.unwrap_or(MAX_PARSED).min(ctx.gateway.options.limits.max_rows);
     // `after` knows only the first field of an order.
     list.find.order.truncate(1);
-    list.find.limit = Some(MAX_READ);
-    let mut pages = DocumentPages::find::<T>(&ctx, &list.find).await?;
-    let mut has_more = pages.count == MAX_READ;
-    let mut rows = Vec::new();
+    let mut scan = Scan::<T>::new(ctx.services(), list.find.clone(), MAX_SKIPPED + MAX_PARSED);
+    let (mut rows, mut skipped, mut parsed) = (Vec::new(), 0, 0);
     let mut last: Option<Id> = None;
-    while let Some(document) = pages.next_row::<T>().await? {
-        // Each response gets further, however long the query took.
-        if rows.len() as u64 == limit || last.is_some() && begun.elapsed() > MAX_TIME {
-            has_more = true;
-            break;
+    while (rows.len() as u64) < limit && parsed < MAX_PARSED {
+        let Some(document) = scan.next().await? else { break };
+        // A response ends with a document that can be parsed, as `after` needs it, however long the query took.
+        let is_last = skipped == MAX_SKIPPED || begun.elapsed() > MAX_TIME;
+        if !is_last && search.skips(&ctx, &document).await {
+            (last, skipped) = (Some(document.id), skipped + 1);
+            continue;
         }
-        last = Some(document.doc.id());
+        let Ok(document) = lookup::parse::<T>(document).await else { continue };
+        (last, parsed) = (Some(document.doc.id()), parsed + 1);
         match search.row(&ctx, &document).await {
             Err(error) if error.is_unreadable => {}
             row => rows.extend(row?),
         }
+        if is_last {
+            break;
+        }
     }
     let reply = list.entries(&rows)?;
-    Ok(match last.filter(|_| has_more) {
+    Ok(match last.filter(|_| scan.has_more()) {
         Some(last) => reply.header(NEXT, &last.to_string()),
         None => reply,
     })

@@ -141,7 +141,7 @@ async fn the_advanced_filter_selects_by_any_field() {
     for _ in 0..2 {
         run("acme.other", json!({})).await;
     }
-    let refused = server.get("/v1/executions?filter=parameters.host:h1").await;
+    let refused = server.get("/v1/executions?filter=liveaction.parameters.host:h1").await;
     assert!(refused.status == 400 && refused.fault().contains("narrow the search"), "{}", refused.text);
-    assert_eq!(ids(&server, "filter=parameters.host:h1&action=acme.noop").await, [first]);
+    assert_eq!(ids(&server, "filter=liveaction.parameters.host:h1&action=acme.noop").await, [first]);
 }

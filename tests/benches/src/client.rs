@@ -100,6 +100,13 @@ impl Client {
         Ok(serde_json::from_slice(&self.call(Method::POST, path, body.to_string()).await?)?)
     }
 
+    /// Returns the rows that a search has found, and the `after` of its next request.
+    pub async fn page(&mut self, path: &str) -> Result<(Vec<Value>, Option<String>)> {
+        let answer = self.send(Method::GET, path, Bytes::new()).await?;
+        let next = answer.headers().get("x-next").and_then(|value| value.to_str().ok()).map(str::to_owned);
+        Ok((serde_json::from_slice(&answer.into_body().collect().await?.to_bytes())?, next))
+    }
+
     /// Reads a list and returns the size of the response without storing it.
     pub async fn drain(&mut self, path: &str) -> Result<usize> {
         let (mut body, mut size) = (self.send(Method::GET, path, Bytes::new()).await?.into_body(), 0);

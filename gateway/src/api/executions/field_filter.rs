@@ -3,13 +3,15 @@
 use std::time::{Duration, Instant};
 
 use budget::Budget;
+use domain::executions::show::stored_text::{StoredText, StoredTextReader};
 use domain::executions::show::view::{self, ViewOptions};
-use model::{Execution, Id, Json, Versioned};
+use model::{Execution, Id, Json, ResultValue, Versioned};
 use serde_json::Value;
 use store::Condition;
 
 use super::attributes;
-use crate::http::{ApiError, DocumentPages, List, RequestContext, Result};
+use crate::http::{ApiError, List, RequestContext, Result, Scan};
+use crate::lookup;
 
 /// Paths that have a field in the store.
 const INDEXED: [(&str, &str); 10] = [
@@ -27,6 +29,8 @@ const INDEXED: [(&str, &str); 10] = [
 /// Attributes that a path can lead into.
 const OBJECTS: &str =
     "action runner liveaction parameters result context trigger trigger_type trigger_instance rule log";
+/// Maximum number of executions that are skipped by their stored text, in addition to `api.max_rows`.
+const MAX_SKIPPED: u64 = 450_000;
 /// Time in which a page must be found.
 const MAX_SEARCH_TIME: Duration = Duration::from_secs(10);
 /// Time after which matches beyond the page are no longer counted.
@@ -37,6 +41,25 @@ struct Term {
     attribute: String,
     path: Vec<String>,
     value: String,
+}
+
+impl Term {
+    fn is_in_stored_text(&self) -> bool {
+        matches!(self.attribute.as_str(), "parameters" | "result")
+    }
+
+    /// Returns `true` if the stored text shows that the term doesn't hold.
+    fn excludes(&self, stored: &StoredText<'_>) -> bool {
+        let value = match (self.attribute.as_str(), stored.result) {
+            ("parameters", _) => serde_json::from_str(stored.parameters).ok(),
+            ("result", Some(result)) => match serde_json::from_str(result) {
+                Ok(ResultValue::Inline(value)) => Some(value),
+                Ok(ResultValue::Blob { .. }) | Err(_) => None,
+            },
+            _ => None,
+        };
+        value.is_some_and(|value| !has(&value, &self.path, &self.value))
+    }
 }
 
 /// Terms that only the executions themselves can answer.
@@ -72,13 +95,16 @@ impl FieldFilter {
     /// Limits the list to the matches on its page, and returns the number of all matches that were seen.
     pub async fn apply(&self, ctx: &RequestContext, list: &mut List, has_after: bool) -> Result<u64> {
         let (begun, most) = (Instant::now(), ctx.gateway.options.limits.max_rows);
-        let mut find = list.find.clone().limit(most);
+        let mut find = list.find.clone();
         // With `after`, the offset skips stored executions. Otherwise it skips matches.
         let skipped = if has_after { 0 } else { std::mem::take(&mut find.offset) };
         let end = list.page.limit.map_or(u64::MAX, |limit| skipped.saturating_add(limit));
-        let mut pages = DocumentPages::find::<Execution>(ctx, &find).await?;
+        let reader = self.0.iter().any(Term::is_in_stored_text).then(StoredTextReader::default);
+        let max_read = if reader.is_some() { most.saturating_add(MAX_SKIPPED) } else { most };
+        let (mut scan, mut parsed) = (Scan::<Execution>::new(ctx.services(), find, max_read), 0);
         let (mut read, mut total, mut page): (u64, u64, Vec<Id>) = (0, 0, Vec::new());
-        while let Some(execution) = Budget::unit(pages.next_row::<Execution>()).await? {
+        while parsed < most {
+            let Some(document) = scan.next().await? else { break };
             if total < end && begun.elapsed() > MAX_SEARCH_TIME {
                 return Err(too_many(read));
             }
@@ -86,6 +112,14 @@ impl FieldFilter {
                 break;
             }
             read += 1;
+            if let Some(reader) = &reader
+                && let Some(stored) = reader.read(ctx.services(), &document).await
+                && self.0.iter().any(|term| term.excludes(&stored))
+            {
+                continue;
+            }
+            parsed += 1;
+            let Ok(execution) = Budget::unit(lookup::parse::<Execution>(document)).await else { continue };
             match Budget::unit(self.matches(ctx, &execution)).await {
                 Ok(true) => {
                     page.extend((skipped..end).contains(&total).then_some(execution.id));
@@ -95,7 +129,7 @@ impl FieldFilter {
                 Ok(false) | Err(_) => {}
             }
         }
-        if total < end && pages.count == most {
+        if total < end && scan.has_more() {
             return Err(too_many(read));
         }
         list.find.conds.push(Condition::IdIn(page));

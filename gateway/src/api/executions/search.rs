@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use api::executions::{ExecutionEntry, ExecutionListQuery};
+use domain::executions::show::stored_text::StoredTextReader;
 use domain::executions::show::view::{self, ViewOptions};
 use model::{Execution, Status, Versioned};
-use store::{Condition, Order};
+use store::{Condition, Document, Order};
 
 use super::row;
 use crate::http::{ApiError, List, RequestContext, Result, RowSearch};
@@ -15,6 +16,7 @@ pub struct Search {
     /// Text in the parameters or the error, in lower case.
     contains: Option<String>,
     min_elapsed: Duration,
+    reader: StoredTextReader,
 }
 
 impl Search {
@@ -27,7 +29,7 @@ impl Search {
         }
         let seconds = u64::try_from(seconds.unwrap_or(0))
             .map_err(|_| ApiError::bad_request("\"min_seconds\" must not be negative."))?;
-        Ok(Some(Self { contains, min_elapsed: Duration::from_secs(seconds) }))
+        Ok(Some(Self { contains, min_elapsed: Duration::from_secs(seconds), reader: StoredTextReader::default() }))
     }
 
     /// Excludes what has completed in less time. Others have no duration yet.
@@ -41,6 +43,13 @@ impl Search {
 
 impl RowSearch<Execution> for Search {
     type Row = ExecutionEntry;
+
+    async fn skips(&self, ctx: &RequestContext, document: &Document) -> bool {
+        let Some(wanted) = &self.contains else { return false };
+        let stored = self.reader.read(ctx.services(), document).await;
+        // The error of a failed execution can have words that its result lacks, such as "Exit code".
+        stored.is_some_and(|stored| !stored.status.is_failed() && !stored.parameters.to_lowercase().contains(wanted))
+    }
 
     async fn row(&self, ctx: &RequestContext, execution: &Versioned<Execution>) -> Result<Option<ExecutionEntry>> {
         let end = execution.end_timestamp.unwrap_or_else(|| ctx.services().now());
