@@ -1,8 +1,11 @@
 //! Look-up of resources by what paths and bodies call them.
 
+use std::sync::Arc;
+
 use budget::Budget;
 use domain::Services;
 use domain::cluster::jobs::memory_for;
+use domain::executions::record::large;
 use model::{ApiKey, Execution, Id, Resource, Versioned};
 use store::{Document, Order, Query, StoreError, StoreExt};
 
@@ -59,10 +62,22 @@ pub async fn api_key(services: &Services, text: &str) -> Found<ApiKey> {
 /// Finds an execution by id. `last` is the newest one, or the newest of `only_user`.
 pub async fn execution(services: &Services, text: &str, only_user: Option<&str>) -> Found<Execution> {
     if text != "last" {
-        return by_id(services, text).await;
+        let Ok(id) = text.parse() else { return Ok(None) };
+        return execution_by_id(services, id).await;
     }
     let visible = only_user.map_or_else(Query::all, |user| Query::eq("user", user));
     services.store.find_first::<Execution>(&visible.order(Order::Desc("start_timestamp"))).await
+}
+
+async fn execution_by_id(services: &Services, id: Id) -> Found<Execution> {
+    if let Some(cached) = large::cached(services, id).await? {
+        return Ok(Some(Arc::unwrap_or_clone(cached)));
+    }
+    let Some(document) = services.store.get(Execution::COLLECTION, id).await? else { return Ok(None) };
+    let bytes = document.body.len();
+    let execution = parse::<Execution>(document).await?;
+    large::remember(services, &execution, bytes);
+    Ok(Some(execution))
 }
 
 /// Returns [`Execution::governing_action`], from the workflows above a task that doesn't record it. Returns `None` if one

@@ -16,6 +16,7 @@ use crate::auth::passwords::StoredPasswords;
 use crate::auth::rate::Admission;
 use crate::auth::throttle::LoginThrottle;
 use crate::http::cors::Cors;
+use crate::http::large_lists::LargeLists;
 use crate::http::list_cache::{ListCache, RowCache, list_cache, row_cache};
 use crate::http::{ApiError, Result, body};
 use crate::options::GatewayOptions;
@@ -33,6 +34,7 @@ pub struct Shared {
     pub(crate) hub: StreamHub,
     pub(crate) lists: ListCache,
     pub(crate) rows: RowCache,
+    pub(crate) large_lists: LargeLists,
     pub(crate) cors: Cors,
     pub(crate) hosts: KnownHosts,
     /// Notified when somebody asks for a change of many executions.
@@ -53,6 +55,7 @@ impl Shared {
             admission: Admission::new(options.limits.clone()),
             hub: StreamHub::new(options.clone()),
             lists: list_cache(),
+            large_lists: LargeLists::default(),
             rows: row_cache(),
             cors: Cors::new(&options.allow_origin),
             hosts: KnownHosts::new(&options.allow_host),

@@ -8,8 +8,7 @@ use content::install::{history, packs_root, revision_of};
 use content::registration::former_actions;
 use content::revisions::activation;
 use domain::executions;
-use model::{Execution, Id, PackDeployment, PinnedRevisions};
-use store::StoreExt;
+use model::{Id, PackDeployment, PinnedRevisions};
 
 use crate::python_script::interpreter::Interpreter;
 use crate::runner::{Attempt, AttemptError};
@@ -91,7 +90,7 @@ impl Attempt<'_> {
     /// Returns the directory of the pack whose workflow has this task, in the workflow's revision. `None` if it isn't a task.
     pub(crate) async fn workflow_pack_directory(&self) -> Result<Option<PathBuf>, AttemptError> {
         let Some(parent) = self.execution.parent else { return Ok(None) };
-        let Some(workflow) = self.services.store.read::<Execution>(parent).await? else { return Ok(None) };
+        let Some(workflow) = executions::record::large::read(self.services, parent).await? else { return Ok(None) };
         let Some((pack, _)) = workflow.action.split_once('.') else { return Ok(None) };
         let active = self.active_directory(pack).await;
         let is_inactive = |revision: &Id| {

@@ -106,8 +106,7 @@ async fn a_claimed_execution_waits_for_the_store() {
     // The repeated attempt of a retry renders the default.
     let given = model::Object::from_iter([("cmd".to_owned(), json!("true"))]);
     let admitted = admit(&bed.services, Call::new("ana", "acme.echo", given).into()).await.unwrap();
-    let original =
-        model::Execution { parameters: model::execution::Parameters::default(), ..admitted.execution().clone() };
+    let original = model::Execution { parameters: model::Json::empty_object(), ..admitted.execution().clone() };
     let retry = Retry { original: &original, id: original.id, state: Default::default(), delay: 0 };
     let requested = request(&bed.services, retry).await.unwrap();
     let done = bed.completed(requested.id).await;

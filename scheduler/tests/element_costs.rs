@@ -83,7 +83,7 @@ async fn bytes_per_element(flow: &Value, elements: usize, executions: usize) -> 
     for _ in 0..executions {
         let next =
             eventually("an execution", || async { store.find_first::<Execution>(&requested).await.unwrap() }).await;
-        assert!(next.parameters["name"].as_str().unwrap().starts_with("ops "));
+        assert!(next.parameters.value()["name"].as_str().unwrap().starts_with("ops "));
         let (holder, info) = holder(1);
         let claimed = claim(services, &next, holder, info).await.unwrap();
         let outcome = Outcome { status: Status::Succeeded, result: json!({}).into(), context: Object::new() };

@@ -107,8 +107,8 @@ impl Alerts {
         eventually(&format!("{names:?} are active"), || async {
             let mut found =
                 docs(self.bench.store.find_all::<Execution>(&Query::eq("status", Status::Requested)).await.unwrap());
-            found.sort_by_key(|one| one.parameters["name"].to_string());
-            found.iter().map(|one| one.parameters["name"].as_str().unwrap()).eq(names.iter().copied()).then_some(found)
+            found.sort_by_key(|one| one.parameters.value()["name"].to_string());
+            found.iter().map(|one| one.parameters.value()["name"].clone()).eq(names.iter().copied()).then_some(found)
         })
         .await
     }

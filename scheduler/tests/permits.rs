@@ -312,7 +312,7 @@ async fn check_history(cluster: &Cluster, actions: &[(String, i64)], most_idle: 
         }
         let mut by_name: HashMap<String, Vec<Execution>> = HashMap::new();
         for execution in all {
-            by_name.entry(execution.parameters["name"].to_string()).or_default().push(execution);
+            by_name.entry(execution.parameters.value()["name"].to_string()).or_default().push(execution);
         }
         for (name, executions) in by_name {
             let (most, _) = most_and_longest_idle(&executions, 1);

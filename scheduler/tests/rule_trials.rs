@@ -207,5 +207,5 @@ fn has_parameters(trial: &Trial, execution: &Execution) -> bool {
     let is_shown = |(name, value): (&String, &Value)| {
         if name == "password" { shown[name] == MASK } else { shown[name] == *value }
     };
-    execution.parameters.iter().all(is_shown)
+    execution.parameters.object().iter().all(is_shown)
 }

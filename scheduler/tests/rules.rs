@@ -33,7 +33,7 @@ async fn a_matching_event_makes_one_execution_with_its_cause() {
     let executions = bench.executions_of(instance.id).await;
     assert_eq!(executions.len(), 1);
     let execution = &executions[0];
-    assert_eq!(*execution.parameters, common::object(json!({"name": "It's go-5", "count": 5})));
+    assert_eq!(*execution.parameters.object(), common::object(json!({"name": "It's go-5", "count": 5})));
     assert_eq!(execution.context.to_object()["user"], "stanley");
     assert_eq!(execution.context.to_object()["rule"], json!({"id": rule.id, "name": "one"}));
     assert_eq!(execution.context.to_object()["trigger_instance"], json!({"id": instance.id, "name": null}));
@@ -149,7 +149,7 @@ async fn failed_enforcement_is_recorded() {
     let executions = bench.executions_of(instance.id).await;
     let failed: Vec<&Execution> = executions.iter().filter(|e| e.status == Status::Failed).collect();
     assert_eq!((executions.len(), failed.len()), (2, 1));
-    assert_eq!(failed[0].parameters["name"], "{{ nobody.knows }}");
+    assert_eq!(failed[0].parameters.value()["name"], "{{ nobody.knows }}");
     assert!(
         records[..5].iter().all(|record| record.execution_id.is_none() && record.status == EnforcementStatus::Failed)
     );
@@ -316,7 +316,7 @@ async fn an_execution_omits_the_payload_only_if_it_does_not_fit() {
         let instance = bench.event(payload.clone()).await;
         assert!(bench.processed(instance.id).await.payload == payload);
         let execution = bench.executions_of(instance.id).await.pop().expect("an execution");
-        assert!(execution.parameters["name"] == payload["body"]);
+        assert!(execution.parameters.value()["name"] == payload["body"]);
         let copy = execution.cause.as_ref().unwrap().trigger_instance.to_value();
         assert!(copy["id"] == json!(instance.id) && copy["payload"] == if is_kept { payload } else { json!({}) });
     }

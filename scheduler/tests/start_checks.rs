@@ -59,5 +59,5 @@ async fn task_is_admitted_with_the_settings_that_its_workflow_has_read() {
     bench.store.insert(&read).await.unwrap();
     let task =
         Task { settings: Some(read.id), ..Task::new(&parent, Id::fresh(services.now()), "p.noop", Object::new()) };
-    assert_eq!(request(services, task).await.unwrap().parameters["to"], "east e 1");
+    assert_eq!(request(services, task).await.unwrap().parameters.value()["to"], "east e 1");
 }

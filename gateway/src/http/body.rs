@@ -1,11 +1,10 @@
 //! Request bodies: JSON, text and forms, read up to a limit and checked against schemas.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
-use budget::json::{ParseError, Shape, WORKING_COPIES, measure_up_to};
+use budget::json::{ParseError, Shape, WORKING_COPIES, footprint, measure_up_to};
 use budget::{Budget, LimitExceeded};
 use bytes::{Bytes, BytesMut};
 use http::header::CONTENT_TYPE;
@@ -153,11 +152,16 @@ pub fn event(body: &[u8]) -> Result<Json> {
     if body.len() <= MAX_PARSED_EVENT_BYTES {
         return json(body).map(Json::from);
     }
-    match Json::from_input(body, InputLimits::of_event(MAX_INPUT_DEPTH)) {
-        Ok(event) => budget::charge(WORKING_COPIES * event.footprint()).map(|()| event).map_err(over),
-        Err(ParseError::Limit(limit)) => Err(over(limit)),
-        Err(ParseError::Syntax(error)) if error.is_data() => Err(refused(error)),
-        Err(ParseError::Syntax(error)) => Err(refused(describe(&error, body))),
+    let event =
+        Json::from_input(body, InputLimits::of_event(MAX_INPUT_DEPTH)).map_err(|error| unparsable(error, body))?;
+    budget::charge(WORKING_COPIES * event.footprint()).map(|()| event).map_err(over)
+}
+
+fn unparsable(error: ParseError, body: &[u8]) -> ApiError {
+    match error {
+        ParseError::Limit(limit) => over(limit),
+        ParseError::Syntax(error) if error.is_data() => refused(error),
+        ParseError::Syntax(error) => refused(describe(&error, body)),
     }
 }
 
@@ -170,18 +174,19 @@ pub async fn parse_apart(headers: &HeaderMap, body: &[u8], member: &str) -> Resu
         Err(error) if error.status == StatusCode::PAYLOAD_TOO_LARGE && is_json() => error,
         whole => return Ok((whole?, None)),
     };
-    let Json::Object(fields) = event(&decoded(content_type, body))? else { return Err(too_large) };
-    let mut fields = Arc::unwrap_or_clone(fields);
-    let Some(apart) = fields.shift_remove(member).filter(Json::is_object) else { return Err(too_large) };
-    let rest = Json::from(fields);
-    check_parsed_size(rest.parsed_footprint())?;
-    budget::wait::try_charge(apart.parsed_footprint() + WORKING_COPIES * rest.parsed_footprint())
-        .await
-        .map_err(over)?;
-    match budget::uninterruptible(|| (rest.into_value(), apart.into_value())) {
-        (rest, Value::Object(apart)) => Ok((rest, Some(apart))),
-        _ => Err(too_large),
-    }
+    let body = decoded(content_type, body);
+    let checked = budget::uninterruptible(|| InputLimits::of_event(MAX_INPUT_DEPTH).check(&body));
+    let bytes = checked.map_err(|error| unparsable(error, &body))?;
+    budget::wait::try_charge(bytes + WORKING_COPIES * body.len()).await.map_err(over)?;
+    let (rest, apart) = budget::uninterruptible(|| {
+        let mut rest: Value = serde_json::from_slice(&body).map_err(|error| unparsable(error.into(), &body))?;
+        match rest.as_object_mut().and_then(|fields| fields.shift_remove(member)) {
+            Some(Value::Object(apart)) => check_parsed_size(footprint(&rest)).map(|()| (rest, apart)),
+            _ => Err(too_large),
+        }
+    })?;
+    budget::wait::try_charge((WORKING_COPIES - 1) * footprint(&rest)).await.map_err(over)?;
+    Ok((rest, Some(apart)))
 }
 
 /// Beginnings of serde_json's errors, and the reasons that StackStorm's JSON parser gives.

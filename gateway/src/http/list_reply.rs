@@ -4,6 +4,7 @@
 //! gets the first part at once, and the rest as fast as it reads.
 
 use std::any::type_name;
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
@@ -12,7 +13,7 @@ use budget::json::{WORKING_COPIES, measure_up_to};
 use domain::cluster::jobs;
 use futures::future::{BoxFuture, try_join_all};
 use http::header::{CONTENT_ENCODING, VARY};
-use model::{Resource, Versioned};
+use model::{Id, Resource, Versioned};
 use serde::Serialize;
 use store::Document;
 
@@ -73,8 +74,17 @@ impl<T: Resource, A: Serialize + Send + 'static> View<T, A> {
     /// Responds with these documents, which are rendered as fast as the client reads.
     pub fn stream(self, ctx: RequestContext, pages: DocumentPages) -> Response<Vec<A>> {
         let (ctx, text) = (Arc::new(ctx), vec![b'[']);
-        let list =
-            Rendering { ctx, projection: None, pages, page: Vec::new(), view: self, rows: None, text, is_first: true };
+        let list = Rendering {
+            ctx,
+            projection: None,
+            pages,
+            page: Vec::new(),
+            view: self,
+            rows: None,
+            rendered: HashMap::new(),
+            text,
+            is_first: true,
+        };
         if list.is_finished() { Response::rendered(Reply::json_text("[]")) } else { list.stream() }
     }
 
@@ -95,6 +105,8 @@ struct Rendering<T, A> {
     view: View<T, A>,
     /// Name under which single entries are cached.
     rows: Option<Arc<str>>,
+    /// Cached entries whose documents weren't read.
+    rendered: HashMap<Id, Bytes>,
     /// JSON text that is still to be sent.
     text: Vec<u8>,
     is_first: bool,
@@ -146,6 +158,9 @@ impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
         if let [large] = documents
             && large.body.len() > MAX_GROUP_BYTES
         {
+            if let Some(name) = &self.rows {
+                self.ctx.gateway.large_lists.add(name);
+            }
             if let Some(cached) = self.cached(large) {
                 return Ok(vec![Some(cached)]);
             }
@@ -162,7 +177,8 @@ impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
     }
 
     fn cached(&self, document: &Document) -> Option<Bytes> {
-        self.ctx.gateway.rows.get(&(self.rows.clone()?, document.id, document.rev))
+        let rendered = self.rendered.get(&document.id).cloned();
+        rendered.or_else(|| self.ctx.gateway.rows.get(&(self.rows.clone()?, document.id, document.rev)))
     }
 
     /// Returns each entry as JSON. Only revisions that aren't cached are rendered.
@@ -243,9 +259,16 @@ impl List {
         {
             return Ok(cached_reply(key, list, limit));
         }
-        let pages = DocumentPages::find::<T>(&ctx, &self.find).await?;
+        let name = name.map(Arc::<str>::from);
+        let (pages, rendered) = if let Some(name) = &name
+            && let Some(list) = ctx.gateway.large_lists.read(&ctx, collection, name, &self.find).await?
+        {
+            (DocumentPages::from_documents::<T>(ctx.services(), list.documents), list.rendered)
+        } else {
+            (DocumentPages::find::<T>(&ctx, &self.find).await?, HashMap::new())
+        };
         let total = self.total::<T>(&ctx, pages.count).await?;
-        let rows = name.filter(|_| pages.count <= MAX_CACHED_ROWS).map(Arc::from);
+        let rows = name.filter(|_| pages.count <= MAX_CACHED_ROWS);
         let ctx = Arc::new(ctx);
         let mut list = Rendering {
             ctx: ctx.clone(),
@@ -254,6 +277,7 @@ impl List {
             page: Vec::new(),
             view,
             rows,
+            rendered,
             text: vec![b'['],
             is_first: true,
         };

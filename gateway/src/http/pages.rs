@@ -17,13 +17,13 @@ use crate::lookup;
 pub const MAX_COUNTED: u64 = 100_000;
 
 /// Maximum number of documents that are read at a time.
-const MAX_PAGE_SIZE: usize = 200;
+pub(super) const MAX_PAGE_SIZE: usize = 200;
 /// Number of documents on the first of several pages.
 const FIRST_PAGE_SIZE: usize = 50;
 /// Desired size of a page in bytes: large documents are read a few at a time.
 const PAGE_BYTES: usize = 2 << 20;
 /// Size from which a page is dropped, and read again in smaller parts.
-const MAX_PAGE_BYTES: usize = 8 << 20;
+pub(super) const MAX_PAGE_BYTES: usize = 8 << 20;
 
 /// Documents of a list at one moment, in its order. If there is more than one page, only the ids are read at that
 /// moment: each page has its documents as they are when it is read, without those that no longer match.
@@ -62,12 +62,21 @@ impl DocumentPages {
         else {
             return Self::read_ids::<T>(services, find).await;
         };
-        Ok(Self { count: read.len() as u64, read: read.into_iter(), ..Self::from_ids::<T>(services, Vec::new()) })
+        Ok(Self::from_documents::<T>(services, read))
+    }
+
+    pub(super) fn from_documents<T: Resource>(services: &Services, read: Vec<Document>) -> Self {
+        Self { count: read.len() as u64, read: read.into_iter(), ..Self::from_ids::<T>(services, Vec::new()) }
     }
 
     async fn read_ids<T: Resource>(services: &Services, find: Find) -> Result<Self, StoreError> {
         let ids = services.store.ids(T::COLLECTION, &find).await?;
-        Ok(Self { conds: find.conds, ..Self::from_ids::<T>(services, ids) })
+        Ok(Self::from_ids::<T>(services, ids).matching(find.conds))
+    }
+
+    /// Leaves out the documents that no longer meet these conditions when their page is read.
+    pub(super) fn matching(self, conds: Vec<Condition>) -> Self {
+        Self { conds, ..self }
     }
 
     /// Returns the documents with these ids, in this order.

@@ -54,7 +54,7 @@ fn command(name: &str, format: &str, command: &str) -> Value {
 
 async fn parameters(server: &Server, answer: &Value) -> Object {
     let id = answer["execution"]["id"].as_str().unwrap().parse().unwrap();
-    server.store.read::<Execution>(id).await.unwrap().unwrap().parameters.all().as_ref().clone()
+    server.store.read::<Execution>(id).await.unwrap().unwrap().parameters.object().into_owned()
 }
 
 #[tokio::test(flavor = "multi_thread")]

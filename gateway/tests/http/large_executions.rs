@@ -1,10 +1,16 @@
 //! Views of many large executions and events read them one by one.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use model::{Execution, Id, RuleEnforcement, TriggerInstance};
-use serde_json::json;
-use store::StoreExt;
+use async_trait::async_trait;
+use domain::executions::record::{ancestors, secrets};
+use domain::{Parts, Services};
+use model::{Collection, Execution, Id, RuleEnforcement, Status, TriggerInstance};
+use serde_json::{Value, json};
+use store::{Document, Query, Store, StoreExt};
+use test_support::intercept::{Intercept, Intercepted};
 
 use super::support::Server;
 
@@ -121,4 +127,93 @@ async fn large_parameters_are_masked_and_listed_without_being_parsed() {
     assert_eq!(server.get("/v1/executions?view=row&contains=hunter22").await.json(), json!([]));
     let growth = peak_bytes().saturating_sub(before);
     assert!(growth < 80 << 20, "the process grew by {growth} bytes");
+}
+
+/// Counts the large documents that are read.
+#[derive(Debug)]
+struct Counting(Arc<dyn Store>, Arc<AtomicUsize>);
+
+impl Counting {
+    fn note(&self, found: &[Document]) {
+        self.1.fetch_add(found.iter().filter(|document| document.body.len() > 100_000).count(), Ordering::SeqCst);
+    }
+}
+
+#[async_trait]
+impl Intercept for Counting {
+    fn inner(&self) -> &dyn Store {
+        &*self.0
+    }
+
+    async fn get(&self, collection: &'static Collection, id: Id) -> store::Result<Option<Document>> {
+        self.0.get(collection, id).await.inspect(|found| self.note(found.as_slice()))
+    }
+
+    async fn find(&self, collection: &'static Collection, query: &Query) -> store::Result<Vec<Document>> {
+        self.0.find(collection, query).await.inspect(|found| self.note(found))
+    }
+}
+
+async fn request(server: &Server, parameters: &Value) -> Id {
+    let made = server.post("/v1/executions", json!({"action": "acme.take", "parameters": parameters})).await;
+    assert!(made.status == 201 && !made.text.contains("hunter22"));
+    made.json()["id"].as_str().unwrap().parse().unwrap()
+}
+
+fn records() -> Vec<Value> {
+    (0..4_000).map(|number| json!({"host": format!("web{number}.example.org"), "rack": number})).collect()
+}
+
+#[tokio::test]
+async fn large_execution_is_read_again_only_after_a_change() {
+    let reads = Arc::new(AtomicUsize::new(0));
+    let counting = |parts: Parts| {
+        Services::new(Parts { store: Arc::new(Intercepted(Counting(parts.store.clone(), reads.clone()))), ..parts })
+    };
+    let server = Server::start_services(counting).await;
+    server.action("acme", "take", "noop", json!({"rows": {"type": "array"}})).await;
+    let id = request(&server, &json!({"rows": records()})).await;
+    let status_path = format!("/v1/executions/{id}/attribute/status");
+    let expect = async |status: &str| {
+        let new = request(&server, &json!({})).await;
+        assert_eq!(server.get(&status_path).await.json(), status);
+        for query in ["view=row", "include_attributes=id,status"] {
+            let list = server.get(&format!("/v1/executions?limit=50&{query}")).await.json();
+            let oldest = list.as_array().unwrap().last().unwrap();
+            assert_eq!(json!([list[0]["id"], oldest["id"], oldest["status"]]), json!([new, id, status]));
+        }
+        let task = Execution { parent: Some(id), ..server.store.read::<Execution>(new).await.unwrap().unwrap().doc };
+        assert!(!ancestors::is_in_cleanup(&server.services, &task).await.unwrap());
+        reads.swap(0, Ordering::SeqCst)
+    };
+    assert!(expect("requested").await > 0);
+    assert_eq!(expect("requested").await, 0);
+
+    // Like changes by another node, these reach only the store.
+    let mut stored = server.store.read::<Execution>(id).await.unwrap().unwrap();
+    stored.doc.status = Status::Delayed;
+    let mut stored = server.store.update(stored).await.unwrap();
+    assert!(expect("delayed").await > 0);
+    assert_eq!(expect("delayed").await, 0);
+
+    server.store.remove::<Execution>(id).await.unwrap();
+    (stored.rev, stored.doc.status, stored.doc.start_timestamp) = (1, Status::Scheduled, server.now());
+    server.insert(&stored.doc).await;
+    server.store.update(stored).await.unwrap();
+    assert_eq!(server.get(&status_path).await.json(), "scheduled");
+    server.store.remove::<Execution>(id).await.unwrap();
+    assert_eq!(server.get(&status_path).await.status, 404);
+}
+
+#[tokio::test]
+async fn secrets_beside_and_among_records_are_encrypted_and_restored() {
+    let server = Server::start().await;
+    server.action("acme", "take", "noop", json!({"rows": {"type": "array"}, "token": {"secret": true}})).await;
+    for last in [json!(0), json!("a\nb"), json!({"url": "?key=hunter22"}), json!({"hunter22": 1})] {
+        let rows = [records(), vec![last]].concat();
+        let given = json!({"rows": rows, "token": "hunter22"});
+        let stored = server.store.read::<Execution>(request(&server, &given).await).await.unwrap().unwrap();
+        assert!(stored.parameters.to_text() == given.to_string().replace("hunter22", "********"));
+        assert!(json!(secrets::parameters(&server.services, &stored).unwrap()) == given);
+    }
 }

@@ -58,8 +58,9 @@ impl Search<'_> {
         let plan = Plan::of_execution(services, execution).await?;
         self.add(names.iter().filter_map(|name| plan.parameters.get(name)?.get("default")));
         if execution.action == POST_RESULT
-            && let Some(shown) =
-                self.read::<Execution>(execution.parameters.get("execution_id").and_then(Value::as_str)).await?
+            && let Some(shown) = self
+                .read::<Execution>(execution.parameters.member("execution_id").as_deref().and_then(Value::as_str))
+                .await?
             && let Some(alias) = self.alias_of(&shown).await?
         {
             self.add(alias.result.values());
@@ -113,7 +114,7 @@ impl Search<'_> {
             || context.server.rerun.is_present()
             || context.server.policies.is_present()
             || execution.user() == Some(self.services.settings.system_user.as_str());
-        let mut written = Object::clone(&execution.parameters);
+        let mut written = execution.parameters.object().into_owned();
         let is_command = context.action_alias.is_present() && execution.untrusted.in_context;
         written.retain(|name, _| !is_relayed || is_command && !execution.untrusted.parameters.contains(name));
         Ok(written)

@@ -181,7 +181,7 @@ async fn secrets_are_protected_once_all_nodes_can_read_them() {
     let services = &bench.services;
     let asking = || Bench::asking("p.greet", json!({"name": "a", "password": "hunter2"}));
     let old = request(services, asking()).await.unwrap();
-    assert_eq!((old.parameters["password"].as_str(), old.secrets.as_ref()), (Some("hunter2"), None));
+    assert_eq!((old.parameters.value()["password"].as_str(), old.secrets.as_ref()), (Some("hunter2"), None));
     assert_eq!(shown(&bench, &old, false).await["parameters"]["password"], MASK);
     let token = Token {
         id: Id::fresh(services.now()),
@@ -198,7 +198,7 @@ async fn secrets_are_protected_once_all_nodes_can_read_them() {
     assert_eq!(protect_all(services).await, 2);
     assert_eq!(protect_all(services).await, 0);
     let stored = bench.reread(old.id).await;
-    assert_eq!(stored.parameters["password"], MASK);
+    assert_eq!(stored.parameters.value()["password"], MASK);
     assert_eq!(shown(&bench, &stored, true).await["parameters"]["password"], "hunter2");
     let stored = services.store.read::<Token>(token.id).await.unwrap().unwrap();
     assert_eq!(stored.doc, token.hashed());

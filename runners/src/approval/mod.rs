@@ -35,7 +35,7 @@ impl Parameters {
         // Admission has removed a list that its author left empty.
         let restricts = |name: &str, list: &[String]| {
             !list.is_empty()
-                || run.execution.parameters.contains_key(name)
+                || run.execution.parameters.has_member(name)
                 || run.action.parameters.get(name).is_some_and(|schema| has_template(&schema["default"]))
         };
         let deciders = Deciders {

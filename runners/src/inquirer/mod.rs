@@ -33,7 +33,7 @@ impl Runner for Inquirer {
 
 /// Returns the minutes until the inquiry expires.
 pub(crate) fn ttl(run: &Attempt<'_>) -> Value {
-    let fractional = fractional_ttl(&run.action.parameters, &run.execution.parameters).map(Value::from);
+    let fractional = fractional_ttl(&run.action.parameters, &run.execution.parameters.object()).map(Value::from);
     fractional.or_else(|| run.parameters.runner.get("ttl").cloned()).unwrap_or_else(|| json!(1440))
 }
 

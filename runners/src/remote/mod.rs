@@ -127,7 +127,7 @@ async fn check_key_file(run: &Attempt<'_>, login: &Object, parameter: &str) -> R
     let is_file = text(login, "private_key").is_some_and(|key| !ssh::is_key_text(key));
     if is_file
         && run.execution.context.server.acting_team.is_present()
-        && (run.execution.parameters.contains_key(parameter)
+        && (run.execution.parameters.has_member(parameter)
             || run.services.rbac.teams().await?.of_pack(&run.action.pack).is_some())
     {
         return Err(AttemptError(format!(

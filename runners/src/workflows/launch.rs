@@ -104,10 +104,11 @@ fn notification(parent: &Execution, order: &ChildExecutionRequest) -> (Option<Va
         return (link.notify.clone(), !link.silent);
     }
     if order.mistral.is_some() {
-        let notifies = !model::texts(parent.parameters.get("skip_notify")).contains(&order.task);
+        let notifies = !model::texts(parent.parameters.member("skip_notify").as_deref()).contains(&order.task);
         return (parent.notify.clone().filter(|_| notifies), notifies);
     }
-    let listed = parent.parameters.get("notify").and_then(Value::as_array);
+    let listed = parent.parameters.member("notify");
+    let listed = listed.as_deref().and_then(Value::as_array);
     let notifies = listed.is_some_and(|tasks| tasks.iter().any(|task| *task == order.task));
     (parent.notify.clone().filter(|_| notifies), notifies)
 }

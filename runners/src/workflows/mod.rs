@@ -152,7 +152,7 @@ impl domain::executions::run::workflows::WorkflowService for Workflows {
             refuse_marked_results(&self.services, &program.definition).await?;
             let (shown, by_value) =
                 domain::executions::show::view::masked_parameters(&self.services, execution).await?;
-            conductor.amend_context(hidden(&execution.parameters, &shown));
+            conductor.amend_context(hidden(&execution.parameters.object(), &shown));
             masker = Some(by_value);
         }
         let task = task.map(str::to_owned);

@@ -5,12 +5,14 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use budget::LimitExceeded;
+use domain::Services;
 use domain::cluster::jobs::{self, JobDocument as _};
 use domain::executions::StoredExecution;
+use domain::executions::record::large;
 use model::{Execution, Id, Resource as _, Timestamp};
 use parking_lot::Mutex;
 use quick_cache::sync::Cache;
-use store::{Document, Store, StoreError};
+use store::{Document, StoreError};
 use tokio::sync::{OnceCell, OwnedSemaphorePermit, Semaphore};
 
 const MAX_PARSED: usize = 1_024;
@@ -40,7 +42,7 @@ fn shared_mib() -> usize {
 pub(super) struct Parents {
     /// Reads that are under way, by the execution and the time of the step.
     reads: Mutex<HashMap<(Id, Timestamp), Weak<SharedRead>>>,
-    /// Documents as they were last read. They rarely change between two tasks.
+    /// Small documents as they were last read. They rarely change between two tasks.
     parsed: Cache<Id, Arc<(Document, StoredExecution)>>,
     /// Apart from the budgets: a launch runs inside other work, and would wait for the memory that this work holds.
     memory: Arc<Semaphore>,
@@ -55,7 +57,7 @@ impl Parents {
     /// answer.
     pub async fn read_for_step(
         &self,
-        store: &dyn Store,
+        services: &Services,
         id: Id,
         step: Timestamp,
     ) -> Result<Option<Parent>, StoreError> {
@@ -68,17 +70,21 @@ impl Parents {
                 read
             })
         };
-        read.get_or_try_init(|| self.read(store, id)).await.cloned()
+        read.get_or_try_init(|| self.read(services, id)).await.cloned()
     }
 
     /// Reads an execution, and parses it if it has changed.
-    pub async fn read(&self, store: &dyn Store, id: Id) -> Result<Option<Parent>, StoreError> {
-        let Some(document) = store.get(Execution::COLLECTION, id).await? else { return Ok(None) };
+    pub async fn read(&self, services: &Services, id: Id) -> Result<Option<Parent>, StoreError> {
+        if let Some(execution) = large::cached(services, id).await? {
+            return Ok(Some(Parent { execution, memory: None }));
+        }
+        let Some(document) = services.store.get(Execution::COLLECTION, id).await? else { return Ok(None) };
         if let Some(known) = self.parsed.get(&id).filter(|known| known.0 == document) {
             return Ok(Some(Parent { execution: Arc::clone(&known.1), memory: None }));
         }
         let memory = self.acquire_memory(&document).await?.map(Arc::new);
         let execution = Arc::new(jobs::parse::<Execution>(&document)?);
+        large::remember(services, &execution, document.body.len());
         if document.body.len() + execution.doc.footprint() <= MAX_PARSED_BYTES {
             self.parsed.insert(id, Arc::new((document, Arc::clone(&execution))));
         }

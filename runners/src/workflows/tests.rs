@@ -217,7 +217,7 @@ async fn parameters_of_chains_are_rendered_once() {
     launched.input = json!({"text": "{{ st2kv.system.password }} {{ foo }}"}).into();
     launched.chain = Some(Box::new(ChainLink { node: json!({}), notify: None, silent: false }));
     assert_eq!(bench.host().launch(id("w"), &launched).await, Ok(LaunchOutcome::Requested));
-    let parameters = Object::clone(&bench.read(launched.id).await.unwrap().parameters);
+    let parameters = bench.read(launched.id).await.unwrap().parameters.object().into_owned();
     assert_eq!(launched.input, Value::Object(parameters));
 }
 
@@ -228,7 +228,7 @@ async fn tasks_notify_that_the_workflow_lists() {
     let notify = json!({"on_complete": {"routes": ["ops"]}});
     let change = |execution: &mut Execution, _| {
         execution.notify = Some(notify.clone());
-        execution.parameters.to_mut().insert("notify".to_owned(), json!(["told"]));
+        execution.parameters.insert("notify", json!(["told"]));
         Ok(true)
     };
     executions::update(&bench.services, parent, change).await.unwrap();
@@ -253,7 +253,7 @@ async fn rerun_replaces_values_in_the_inputs_of_tasks() {
         let order =
             ChildExecutionRequest { task: task.to_owned(), input: input.into(), ..order(parent, task, "p.plain") };
         assert_eq!(bench.host().launch(id("w"), &order).await, Ok(LaunchOutcome::Requested));
-        assert_eq!(bench.read(order.id).await.unwrap().parameters["text"], text);
+        assert_eq!(bench.read(order.id).await.unwrap().parameters.value()["text"], text);
     }
     let link = json!({"ref": id("first"), "tasks": ["below"], "input": {"below": {"text": "secret"}}});
     let nested = ChildExecutionRequest { again: Some(link), ..order(parent, "nested", "p.flow") };

@@ -369,7 +369,7 @@ async fn run_one(services: &Services, job: &Job, time: Duration, seen: &Mutex<Se
     while seen.lock().held {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
-    let status = claimed.parameters.get("end").and_then(Value::as_str).and_then(Status::parse);
+    let status = claimed.parameters.member("end").as_deref().and_then(Value::as_str).and_then(Status::parse);
     *seen.lock().running.get_mut(&claimed.action).unwrap() -= 1;
     let outcome =
         Outcome { status: status.unwrap_or(Status::Succeeded), result: json!({"n": 1}).into(), context: Object::new() };

@@ -2,7 +2,6 @@
 
 pub use model::StatusChange;
 
-use model::execution::Parameters;
 use model::resource::to_object;
 use model::{Id, Json, JsonMap, Object, Status, Timestamp};
 use schemars::JsonSchema;
@@ -97,40 +96,40 @@ pub enum ExecutionParameters {
     ByName(
         #[serde(deserialize_with = "parsed_parameters")]
         #[schemars(with = "Object")]
-        Parameters,
+        Json,
     ),
     /// One mask for all parameters, if the action has one that is named `secret`.
     Masked(String),
 }
 
 /// Parses all parameters, because serde doesn't keep the text inside an untagged enum.
-fn parsed_parameters<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Parameters, D::Error> {
-    Object::deserialize(deserializer).map(Parameters::from)
+fn parsed_parameters<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Json, D::Error> {
+    Object::deserialize(deserializer).map(Json::from)
 }
 
 impl ExecutionParameters {
     pub fn to_json(&self) -> Json {
         match self {
-            Self::ByName(parameters) => parameters.to_json(),
+            Self::ByName(parameters) => parameters.clone(),
             Self::Masked(mask) => mask.as_str().into(),
         }
     }
 
     pub fn is_empty(&self) -> bool {
-        matches!(self, Self::ByName(parameters) if parameters.is_empty())
+        matches!(self, Self::ByName(parameters) if parameters.has_no_members())
     }
 }
 
 impl Default for ExecutionParameters {
     fn default() -> Self {
-        Self::ByName(Parameters::default())
+        Self::ByName(Json::empty_object())
     }
 }
 
 impl From<ExecutionParameters> for Value {
     fn from(parameters: ExecutionParameters) -> Self {
         match parameters {
-            ExecutionParameters::ByName(parameters) => Self::Object(parameters.into_object()),
+            ExecutionParameters::ByName(parameters) => Self::Object(parameters.object().into_owned()),
             ExecutionParameters::Masked(mask) => Self::String(mask),
         }
     }

@@ -14,7 +14,6 @@ pub mod idempotency;
 mod indexes;
 mod output;
 mod ownership;
-mod parameters;
 pub mod permit;
 pub mod remote_work;
 pub(crate) mod result_value;
@@ -40,6 +39,7 @@ use crate::execution::status::Status;
 use crate::pack::workflow_language::WorkflowLanguage;
 use crate::resource::Object;
 use crate::resource::id::Id;
+use crate::resource::json::Json;
 use crate::time::Timestamp;
 
 pub use blocker::Blocker;
@@ -48,7 +48,6 @@ pub use claim::{Claim, ExternalWork, RunnerInfo};
 pub use continuation::Continuation;
 pub use control::{CancelMode, HiddenFailure, PauseOrigin, WorkflowRevisions};
 pub use output::{OutputChunk, OutputType};
-pub use parameters::Parameters;
 pub use start_time::{SecretWait, WindowWait};
 pub use transition::{InvalidTransition, StatusChange};
 pub use untrusted::{TemplateFragment, UntrustedData, UntrustedText};
@@ -70,10 +69,10 @@ pub struct Execution {
     /// Snapshot ids, in the collection `snapshots`.
     pub action_snapshot: Id,
     pub runner_snapshot: Id,
-    /// Where [`secrets`](Self::secrets) are present, secret parameters have masks here. Shared by all revisions in
-    /// memory, and by their views.
-    #[serde(default, skip_serializing_if = "Parameters::is_empty")]
-    pub parameters: Parameters,
+    /// An object. Where [`secrets`](Self::secrets) are present, secret parameters have masks here.
+    #[serde(default = "Json::empty_object", skip_serializing_if = "Json::has_no_members")]
+    #[serde(deserialize_with = "Json::deserialize_members")]
+    pub parameters: Json,
     /// The secret parameters and other texts that are masked, encrypted with the datastore's key.
     pub secrets: Option<String>,
     #[serde(default, skip_serializing_if = "is_default")]

@@ -23,6 +23,12 @@ impl UnparsedJson {
         RawValue::from_string(text.to_owned()).map(|text| Self(text.into()))
     }
 
+    /// Returns the text of a value; `None` if a document with it couldn't be read again.
+    pub(super) fn if_readable(value: &Value) -> Option<Self> {
+        let text = to_raw_value(value).ok()?;
+        stored_json::check(text.get(), MAX_READABLE_DEPTH - OUTER_DEPTH).ok().map(|()| Self(text.into()))
+    }
+
     pub fn as_str(&self) -> &str {
         self.0.get()
     }

@@ -62,7 +62,8 @@ async fn descendants(ctx: &RequestContext, id: Id, depth: i64) -> Result<Vec<Des
         let find =
             Find::filter(Condition::In("parent", parents)).order(Order::Asc("start_timestamp")).limit(room as u64);
         let summarize = |child: Execution| {
-            bytes += child.footprint();
+            // The response has the parameters twice.
+            bytes += child.footprint() + 2 * child.parameters.footprint();
             let Execution { id, parent, start_timestamp, .. } = child;
             Some(Descendant { id, parent, start_timestamp, kept: (bytes <= MAX_KEPT_BYTES).then(|| Box::new(child)) })
         };

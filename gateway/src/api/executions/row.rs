@@ -51,10 +51,12 @@ fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {
         action: execution.action.clone(),
         is_workflow: execution.action_is_workflow,
         about: match &shown.parameters {
-            Some(ExecutionParameters::ByName(parameters)) => match parameters.get("title").and_then(Value::as_str) {
-                Some(title) if execution.runner_type == approval::RUNNER => cut(title, MAX_LINE_CHARS),
-                _ => about(parameters),
-            },
+            Some(ExecutionParameters::ByName(parameters)) => {
+                match parameters.member("title").as_deref().and_then(Value::as_str) {
+                    Some(title) if execution.runner_type == approval::RUNNER => cut(title, MAX_LINE_CHARS),
+                    _ => about(&parameters.object()),
+                }
+            }
             Some(ExecutionParameters::Masked(_)) | None => String::new(),
         },
         error: shown

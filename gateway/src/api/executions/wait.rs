@@ -54,7 +54,7 @@ fn without_data(mut execution: Execution) -> Execution {
     context.paused_by = execution.context.paused_by.take();
     Execution {
         context,
-        parameters: model::execution::Parameters::default(),
+        parameters: model::Json::empty_object(),
         secrets: None,
         result: None,
         cause: None,

@@ -41,14 +41,19 @@ impl JobDocument for Execution {
     const MAX_HINT_BYTES: usize = 48 << 10;
 
     fn footprint(&self) -> usize {
-        let result = match &self.result {
-            Some(ResultValue::Inline(result)) => footprint(result),
-            _ => 0,
-        };
         let cause = self.cause.as_ref().map_or(0, |cause| cause.trigger_instance.parsed_footprint());
-        let follow_up = self.notify.as_ref().map_or(0, footprint) + self.callback.as_ref().map_or(0, object_footprint);
-        self.parameters.parsed_footprint() + self.context.footprint() + result + cause + follow_up
+        self.parameters.footprint() + cause + unshared_footprint(self)
     }
+}
+
+/// Returns the memory of an execution's data without its parameters and its event, which copies share.
+pub(crate) fn unshared_footprint(execution: &Execution) -> usize {
+    let Execution { result, notify, callback, context, .. } = execution;
+    let result = match result {
+        Some(ResultValue::Inline(result)) => footprint(result),
+        _ => 0,
+    };
+    context.footprint() + result + notify.as_ref().map_or(0, footprint) + callback.as_ref().map_or(0, object_footprint)
 }
 
 pub fn execution_job(execution: Arc<Versioned<Execution>>) -> Job {

@@ -2,6 +2,7 @@
 
 pub mod fixed_settings;
 pub mod pack_config;
+pub(crate) mod plain_data;
 
 use budget::Budget;
 use expr::{Context, DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource, Variables, ViewedSecrets};

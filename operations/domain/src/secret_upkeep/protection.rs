@@ -119,7 +119,7 @@ async fn protected_execution(
     services: &Services,
     execution: &Versioned<Execution>,
 ) -> Result<Option<Versioned<Execution>>, StoreError> {
-    if execution.parameters.is_empty() && execution.secrets.is_none() {
+    if execution.parameters.has_no_members() && execution.secrets.is_none() {
         return Ok(None);
     }
     // What is encrypted already gets the current key without the schemas too.

@@ -56,7 +56,7 @@ impl Journal {
     pub fn has_alarm(&self, owner: User, failed: Id) -> bool {
         self.alarms.lock().iter().any(|alarm| {
             alarm.user() == Some(&owner.to_string())
-                && alarm.parameters.get("failed").is_some_and(|id| *id == failed.to_string())
+                && alarm.parameters.member("failed").is_some_and(|id| *id == failed.to_string())
         })
     }
 

@@ -69,7 +69,7 @@ impl Deref for Work {
 
 impl Work {
     pub fn parameter(&self, name: &str) -> &str {
-        self.parameters.get(name).and_then(Value::as_str).unwrap_or_default()
+        self.parameters.as_parsed().and_then(|all| all.get(name)).and_then(Value::as_str).unwrap_or_default()
     }
 
     pub fn pack(&self) -> Option<Pack> {

@@ -1,8 +1,9 @@
-//! Users' data that passes through a node: payloads, results and the variables of workflows.
+//! Users' data that passes through a node: payloads, parameters, results and the variables of workflows.
 //!
 //! Parsed, a list of small records takes about twenty times its length. So a large value is only split into its members,
 //! which stay text until something reads them.
 
+mod members;
 mod read;
 mod write;
 
@@ -18,7 +19,7 @@ use super::unparsed_json::UnparsedJson;
 use super::{Object, stored_json};
 
 pub use read::InputLimits;
-pub(crate) use read::{MAX_MEMBER_BYTES, MAX_PARSED_BYTES};
+use read::{MAX_MEMBER_BYTES, MAX_PARSED_BYTES};
 
 pub type JsonMap = IndexMap<String, Json>;
 
@@ -29,7 +30,7 @@ const PART_BYTES: usize = 48;
 #[derive(Debug, Clone)]
 pub enum Json {
     Parsed(Arc<Value>),
-    /// A small member of a large value, or a value whose members are too small to be kept apart.
+    /// A member of a large value, or a value whose members are too small to be kept apart.
     Text(UnparsedJson),
     List(Arc<[Json]>),
     Object(Arc<JsonMap>),

@@ -16,9 +16,9 @@ use crate::resource::stored_json::{self, Excess, MAX_READABLE_DEPTH};
 use crate::resource::unparsed_json::UnparsedJson;
 
 /// Length up to which a whole text is parsed at once.
-pub(crate) const MAX_PARSED_BYTES: usize = 64 << 10;
+pub(super) const MAX_PARSED_BYTES: usize = 64 << 10;
 /// Length up to which a member of a longer text isn't split further.
-pub(crate) const MAX_MEMBER_BYTES: usize = 4 << 10;
+pub(super) const MAX_MEMBER_BYTES: usize = 4 << 10;
 /// Minimum average length of members that are kept apart. It bounds the memory of a value to a few times its length.
 const MIN_MEMBER_BYTES: usize = 32;
 /// Number of shorter members that a value may have apart all the same.
@@ -49,6 +49,33 @@ impl InputLimits {
 
     /// Parses a part and writes it again, so that it is valid, and spelled like every other stored value.
     fn normalize(self, text: &str) -> Result<UnparsedJson, ParseError> {
+        self.check_part(text)?;
+        Ok(serde_json::from_str::<Value>(text)?.into())
+    }
+
+    /// Applies the limits like [`Json::from_input`], for a caller that then parses the whole text. Returns the memory that
+    /// this takes.
+    pub fn check(self, text: &[u8]) -> Result<usize, ParseError> {
+        let bytes = self.check_whole(text)?;
+        let text = str::from_utf8(text).map_err(serde_json::Error::custom)?;
+        let nothing = UnparsedJson::from(Value::Null);
+        split(text, &|part| self.check_part(part).map(|()| nothing.clone()))?;
+        Ok(bytes)
+    }
+
+    fn check_whole(self, text: &[u8]) -> Result<usize, ParseError> {
+        let shape = measure_up_to(text, self.total_bytes);
+        if shape.depth > self.depth {
+            let reason = format!("too many nested structures: the limit is {} levels", self.depth);
+            return Err(serde_json::Error::custom(reason).into());
+        }
+        if shape.bytes > self.total_bytes {
+            return Err(LimitExceeded::Memory.into());
+        }
+        Ok(shape.bytes)
+    }
+
+    fn check_part(self, text: &str) -> Result<(), ParseError> {
         if text.len() > MAX_MEMBER_BYTES && measure_up_to(text.as_bytes(), self.part_bytes).bytes > self.part_bytes {
             let is_whole_budget = self.part_bytes >= budget::limits().work_memory;
             return Err(ParseError::Limit(if is_whole_budget {
@@ -57,22 +84,15 @@ impl InputLimits {
                 LimitExceeded::Document
             }));
         }
-        Ok(serde_json::from_str::<Value>(text)?.into())
+        Ok(())
     }
 }
 
 impl Json {
     /// Reads untrusted text.
     pub fn from_input(text: &[u8], limits: InputLimits) -> Result<Self, ParseError> {
-        let shape = measure_up_to(text, limits.total_bytes);
-        if shape.depth > limits.depth {
-            let reason = format!("too many nested structures: the limit is {} levels", limits.depth);
-            return Err(serde_json::Error::custom(reason).into());
-        }
-        if shape.bytes > limits.total_bytes {
-            return Err(LimitExceeded::Memory.into());
-        }
-        if text.len() <= MAX_PARSED_BYTES && shape.bytes <= limits.part_bytes {
+        let bytes = limits.check_whole(text)?;
+        if text.len() <= MAX_PARSED_BYTES && bytes <= limits.part_bytes {
             return Ok(serde_json::from_slice::<Value>(text)?.into());
         }
         let text = str::from_utf8(text).map_err(serde_json::Error::custom)?;

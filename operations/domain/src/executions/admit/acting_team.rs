@@ -77,7 +77,8 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
 pub(super) async fn require_joinable(services: &Services, team: &Team, execution: &Execution) -> Result<()> {
     let Some(rights) = services.rbac.rights() else { return Ok(()) };
     let plan = Plan::of_execution(services, execution).await?;
-    let Some(parameter) = reserved_parameter(&plan, &execution.parameters, &BTreeSet::new()) else { return Ok(()) };
+    let of_runner = execution.parameters.members_named(|name| plan.runner.runner_parameters.contains_key(name));
+    let Some(parameter) = reserved_parameter(&plan, &of_runner, &BTreeSet::new()) else { return Ok(()) };
     let mut is_permitted = execution.cause.is_none();
     for writer in &execution.admitted_for {
         is_permitted &= rights.can_modify(writer.as_principal(), &execution.action).await?;

@@ -145,7 +145,7 @@ async fn shown_parameters(
     [action, runner]: [Arc<ResourceSnapshot>; 2],
 ) -> Result<Object> {
     let (mut complete, mut unrendered) = (execution.clone(), Vec::new());
-    let parameters = complete.parameters.to_mut();
+    let mut parameters = execution.parameters.object().into_owned();
     parameters.retain(|_, value| !value.is_null());
     for (name, schema) in action.body["parameters"].as_object().into_iter().flatten() {
         if !schema["default"].is_null() && !parameters.contains_key(name) {
@@ -153,6 +153,7 @@ async fn shown_parameters(
             unrendered.push(name.clone());
         }
     }
+    complete.parameters = parameters.into();
     let mut shown = ExecutionMask::new(services, &complete, action, runner, true).parameters_by_name();
     // Templates get only masked values, because a filter could make a secret unrecognizable.
     let (mut vars, pack) = (shown.clone(), pack_of(execution));

@@ -15,6 +15,7 @@ use store::StoreExt;
 
 use super::baseline::{self, pack_of};
 use super::{AdmittedExecution, approval_policy};
+use crate::executions::record::large;
 use crate::executions::update;
 use crate::executions::wait::inquiry::{self, Inquiry};
 use crate::executions::wait::{approval, waits};
@@ -61,7 +62,7 @@ pub(super) async fn renewed(services: &Services, workflow: &Execution) -> Result
     let mut all = Vec::new();
     for known in Vec::from_iter(workflow.consents().chunk_by(|one, other| one.holder == other.holder)) {
         let id = known[0].holder;
-        let holder = if id == workflow.id { None } else { services.store.read::<Execution>(id).await? };
+        let holder = if id == workflow.id { None } else { large::read(services, id).await? };
         let latest = holder.as_ref().map_or(known, |holder| holder.consents());
         all.extend(latest.iter().filter(|new| known.iter().any(|old| is_version_of(old, new))));
     }

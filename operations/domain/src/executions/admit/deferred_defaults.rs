@@ -60,6 +60,14 @@ impl DeferredDefaults {
         Ok(Self { names, config })
     }
 
+    /// Like [`Self::find`]. A default without text is never deferred, so its parameter isn't parsed.
+    pub async fn of_execution(services: &Services, plan: &Plan, execution: &model::Execution) -> Result<Self> {
+        let can_be_deferred = |schema: &Value| has_text(&schema["default"], &|_| true);
+        let given =
+            execution.parameters.members_named(|name| plan.action.parameters.get(name).is_some_and(can_be_deferred));
+        Self::find(services, plan, &given).await
+    }
+
     pub fn is_empty(&self) -> bool {
         self.names.is_empty()
     }

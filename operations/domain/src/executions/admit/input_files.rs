@@ -133,8 +133,8 @@ pub(super) fn set_aside(plan: &Plan, parameters: &mut Object) -> Object {
 
 /// Fails if a task has printed a file's value into a command line, where its author expects a path.
 fn check_command(execution: &Execution) -> Result<()> {
-    let command = execution.parent.and_then(|_| execution.parameters.get("cmd")?.as_str());
-    let id = command.and_then(|command| command.split_once("'$file': '")?.1.split_once('\''));
+    let command = execution.parent.and_then(|_| execution.parameters.member("cmd"));
+    let id = command.as_deref().and_then(|command| command.as_str()?.split_once("'$file': '")?.1.split_once('\''));
     if id.is_none_or(|(id, _)| id.parse::<Id>().is_err()) {
         return Ok(());
     }

@@ -5,7 +5,6 @@ use std::borrow::Cow;
 use expr::params::{GivenParameters, LiveParameters, ParamError, needs_context, render_request, render_templates};
 use model::schema::is_verbatim;
 use model::{JsonMap, Object, OwnedPrincipal, Principal};
-use serde_json::Value;
 
 use super::request::{ExecutionRequest, Origin};
 use crate::access::rights;
@@ -14,6 +13,7 @@ use crate::executions::admit::authorship::limited_authors_of_defaults;
 use crate::executions::admit::deferred_defaults::DeferredDefaults;
 use crate::executions::show::mask;
 use crate::rendering::pack_config::{config_for, config_secrets, is_hidden_from, limited_config_context};
+use crate::rendering::plain_data;
 use crate::secrets::masking::{Masker, SecretTexts};
 use crate::services::catalog::{Plan, mentions_config};
 use crate::{Result, Services, rendering};
@@ -140,24 +140,9 @@ fn given_in(request: &ExecutionRequest) -> GivenParameters<'_> {
     }
 }
 
-/// Takes the lists and mappings that rendering would only copy: no template can read them, and they need no cast. Empty
-/// lists keep their places, so that they get no defaults and are marked as untrusted like other parameters.
 fn take_plain_data(plan: &Plan, request: &mut ExecutionRequest) -> Object {
-    let (action, runner) = (&plan.action.parameters, &plan.runner.runner_parameters);
-    let keeps_data = |schema: &Value| {
-        matches!(schema["type"].as_str(), None | Some("array" | "object")) && schema["immutable"] != true
-    };
-    let is_plain = |name: &str, value: &Value| {
-        (value.is_array() || value.is_object())
-            && !runner.contains_key(name)
-            && action.get(name).is_some_and(keeps_data)
-    };
-    let has_plain = request.parameters.iter().any(|(name, value)| is_plain(name, value));
-    if !has_plain || needs_context([action, runner], given_in(request)) {
-        return Object::new();
-    }
-    let plain = request.parameters.iter_mut().filter(|(name, value)| is_plain(name, value));
-    plain.map(|(name, value)| (name.clone(), std::mem::replace(value, Value::Array(Vec::new())))).collect()
+    let schemas = [&plan.action.parameters, &plan.runner.runner_parameters];
+    plain_data::take(plain_data::names(schemas, given_in(request)), &mut request.parameters)
 }
 
 impl Rendering<'_> {

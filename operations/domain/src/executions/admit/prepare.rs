@@ -276,7 +276,7 @@ fn build(
         runner_type: plan.runner.name.clone(),
         action_snapshot: action_snapshot.id,
         runner_snapshot: plan.runner_snapshot.id,
-        parameters: parameters.into(),
+        parameters: model::Json::pack_members(parameters),
         secrets: None,
         untrusted: request.untrusted,
         result: None,

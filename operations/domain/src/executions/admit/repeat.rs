@@ -150,7 +150,8 @@ async fn require_own_secrets(
     let hidden = mask::hide_stored(original, schemas).unwrap_or_default();
     let mut names = Vec::new();
     for (name, value) in &*secrets::parameters(services, original)? {
-        let shown = hidden.get(name).or_else(|| original.parameters.get(name));
+        let stored = original.parameters.member(name);
+        let shown = hidden.get(name).or(stored.as_deref());
         // The action supplies an immutable parameter to every run.
         let is_fixed = plan.parameters.get(name).is_some_and(|schema| schema["immutable"] == true);
         if !value.is_null() && shown != Some(value) && !is_fixed && !given.contains_key(name) {

@@ -43,7 +43,7 @@ pub(super) async fn find(services: &Services, plan: &Plan, given: &Object) -> Re
 }
 
 pub(super) fn record(services: &Services, execution: &mut Execution, mut found: SecretDefaults) -> Result<()> {
-    found.retain(|name, _| execution.parameters.contains_key(name));
+    found.retain(|name, _| execution.parameters.has_member(name));
     if !found.is_empty() && execution.secrets.is_some() {
         let mut secrets = ExecutionSecrets::open(services, execution)?;
         secrets.defaults = found;

@@ -20,7 +20,7 @@ pub fn text_of(services: &Services, execution: &Execution) -> UntrustedText {
     if !untrusted.in_context && comes_from_outside(&execution.context) {
         // An earlier release stored it, without marks.
         untrusted.in_context = true;
-        untrusted.parameters.extend(execution.parameters.keys().cloned());
+        untrusted.parameters.extend(execution.parameters.names());
     }
     untrusted
 }

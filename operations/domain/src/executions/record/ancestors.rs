@@ -34,7 +34,28 @@ struct AncestorTask {
     cleanup: Option<IgnoredAny>,
 }
 
+impl From<&Execution> for Ancestor {
+    fn from(execution: &Execution) -> Self {
+        let orquesta = AncestorTask { cleanup: execution.is_cleanup_task().then_some(IgnoredAny) };
+        let context = AncestorContext { acting_team: execution.context.server.acting_team.get().cloned(), orquesta };
+        let Execution { id, status, parent, pause, cancel_mode, .. } = *execution;
+        Self { id, status, action: execution.action.clone(), parent, pause, cancel_mode, context }
+    }
+}
+
 impl Ancestor {
+    async fn read(services: &Services, id: Id) -> Result<Option<Self>> {
+        if let Some(cached) = super::large::cached(services, id).await? {
+            return Ok(Some(Self::from(&cached.doc)));
+        }
+        let Some(document) = services.store.get(Execution::COLLECTION, id).await? else { return Ok(None) };
+        Ok(Some(match serde_json::from_str(&document.body) {
+            Ok(ancestor) => ancestor,
+            // The store repairs or reports the document.
+            Err(_) => Self::from(&document.into_resource::<Execution>()?.doc),
+        }))
+    }
+
     pub fn is_stopped(&self) -> bool {
         self.status == Status::Canceling || self.status.is_completed()
     }
@@ -90,26 +111,7 @@ pub(crate) async fn ancestors(services: &Services, mut parent: Option<Id>) -> Re
     let mut found: Vec<Ancestor> = Vec::new();
     // Imported executions may name any parent, so the links could form a cycle.
     while let Some(id) = parent.filter(|id| found.iter().all(|known| known.id != *id)) {
-        let Some(document) = services.store.get(Execution::COLLECTION, id).await? else { break };
-        let ancestor = match serde_json::from_str(&document.body) {
-            Ok(ancestor) => ancestor,
-            // The store repairs or reports the document.
-            Err(_) => {
-                let execution = document.into_resource::<Execution>()?.doc;
-                let orquesta = AncestorTask { cleanup: execution.is_cleanup_task().then_some(IgnoredAny) };
-                let acting_team = execution.context.server.acting_team.get().cloned();
-                let Execution { status, action, parent, pause, cancel_mode, .. } = execution;
-                Ancestor {
-                    id,
-                    status,
-                    action,
-                    parent,
-                    pause,
-                    cancel_mode,
-                    context: AncestorContext { acting_team, orquesta },
-                }
-            }
-        };
+        let Some(ancestor) = Ancestor::read(services, id).await? else { break };
         parent = ancestor.parent;
         found.push(ancestor);
     }

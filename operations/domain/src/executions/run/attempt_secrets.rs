@@ -45,7 +45,7 @@ impl AttemptSecrets {
     ) -> Result<Self, FetchError> {
         let pack = &plan.action.pack;
         let fixed = settings::for_start(services, execution).await?;
-        let deferred = fixed.clone().apply(DeferredDefaults::find(services, plan, &execution.parameters)).await?;
+        let deferred = fixed.clone().apply(DeferredDefaults::of_execution(services, plan, execution)).await?;
         let mut references = deferred.own_references(plan)?;
         if !references.is_empty()
             && let Some(author) = limited_authors_of_defaults(services, &plan.action).await?.first()

@@ -128,8 +128,8 @@ fn begin_attempt(execution: &mut Execution, claim: &Claim, runner_info: &RunnerI
 /// Adds the Mistral workflow that an execution runs to its context, as StackStorm does. If the execution belongs to a task
 /// of another one, that workflow becomes the `parent`. A retry has the context of the execution before, with its workflow.
 pub fn add_mistral_workflow(execution: &mut Execution, workflow: Id) {
-    let named = execution.parameters.get("workflow").and_then(Value::as_str);
-    let name = named.unwrap_or(&execution.action).to_owned();
+    let named = execution.parameters.member("workflow");
+    let name = named.as_deref().and_then(Value::as_str).unwrap_or(&execution.action).to_owned();
     let link = &mut execution.context.server.mistral;
     if !link.is_present() {
         link.set(TaskLink::default());

@@ -15,6 +15,7 @@ use crate::executions::record::secrets;
 use crate::executions::run::attempt_secrets::AttemptSecrets;
 use crate::executions::show::mask;
 use crate::rendering::pack_config::{config_context, config_secrets, limited_config_context};
+use crate::rendering::plain_data;
 use crate::secrets::declared::can_mark;
 use crate::secrets::external_secrets::SecretValues;
 use crate::secrets::masking::SecretTexts;
@@ -60,7 +61,7 @@ impl Plan {
         };
         let fixed = settings::for_start(services, execution).await?;
         let schemas = fixed.apply(DeferredDefaults::find(services, self, &given)).await?.other_schemas(self);
-        Ok(self.render(services, execution, &schemas, &given, &SecretValues::default()).await?.0)
+        Ok(self.render(services, execution, &schemas, given, &SecretValues::default()).await?.0)
     }
 
     /// Like [`final_parameters`](Self::final_parameters), with external secrets, and with `paths` in place of the
@@ -78,7 +79,7 @@ impl Plan {
         if !paths.is_empty() {
             given.to_mut().extend(paths.clone());
         }
-        let (rendered, decrypted) = self.render(services, execution, &schemas, &given, external.values()).await?;
+        let (rendered, decrypted) = self.render(services, execution, &schemas, given, external.values()).await?;
         let mut parameters = rendered.map_err(|error| external.explain(&error))?;
         external.complete(&mut parameters)?;
         Ok((parameters, decrypted))
@@ -89,7 +90,7 @@ impl Plan {
         services: &Services,
         execution: &Execution,
         action: &Object,
-        given: &Object,
+        mut given: Cow<'_, Object>,
         external: &SecretValues,
     ) -> Result<(Result<FinalParameters, ParamError>, SecretTexts)> {
         let runner = &self.runner.runner_parameters;
@@ -99,7 +100,7 @@ impl Plan {
         let team = execution.context.team_principal();
         let user = team.as_deref().or(execution.user()).unwrap_or(&services.settings.system_user);
         let authors = limited_authors_of_defaults(services, &self.action).await?;
-        let (pack, mut config, mut given) = (&self.action.pack, Object::new(), Cow::Borrowed(given));
+        let (pack, mut config) = (&self.action.pack, Object::new());
         if self.wants_config {
             let fixed = settings::for_start(services, execution).await?;
             config = match authors.is_empty() {
@@ -107,6 +108,10 @@ impl Plan {
                 false => fixed.apply(limited_config_context(services, pack, user, &authors)).await?,
             };
             secret_defaults::refresh(services, execution, &config, &mut given)?;
+        }
+        let mut plain = Object::new();
+        if let Cow::Owned(given) = &mut given {
+            plain = plain_data::take(plain_data::names([action, runner], GivenParameters::new(given, true)), given);
         }
         let given = &*given;
         // They may have been rotated since the admission.
@@ -126,7 +131,11 @@ impl Plan {
             })
         };
         let reader = DatastoreCaller { user: key_user, trusted: false };
-        let (rendered, mut texts) = Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await?;
+        let (mut rendered, mut texts) =
+            Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await?;
+        if let Ok(rendered) = &mut rendered {
+            rendered.action.extend(plain);
+        }
         texts.extend(&of_config);
         Ok((rendered, texts))
     }

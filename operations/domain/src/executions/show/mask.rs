@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use api::executions::ExecutionParameters;
-use model::execution::Parameters;
 use model::execution::context::Field;
 use model::schema::{MASK, mask};
 use model::{Execution, Json, Object, ResourceSnapshot};
@@ -22,7 +21,7 @@ pub struct ExecutionMask<'a> {
     pub action: Arc<ResourceSnapshot>,
     pub runner: Arc<ResourceSnapshot>,
     /// Parameters, with secrets masked by the schemas; `None` if everything is shown.
-    masked: Option<Parameters>,
+    masked: Option<Json>,
     /// Masks all secrets by value.
     pub masker: Masker,
 }
@@ -43,7 +42,7 @@ impl<'a> ExecutionMask<'a> {
             Ok(ExecutionSecrets { mut texts, .. }) => {
                 // An earlier release stored the parameters in clear.
                 for (name, masked) in hidden.iter().flatten() {
-                    texts.add_hidden(masked, execution.parameters.get(name).unwrap_or(&Value::Null));
+                    texts.add_hidden(masked, &execution.parameters.member(name).unwrap_or_default());
                 }
                 Masker::new(&texts)
             }
@@ -67,10 +66,10 @@ impl<'a> ExecutionMask<'a> {
     }
 
     pub fn parameters_by_name(&self) -> Object {
-        self.masker.mask_parameters(self.masked_by_schemas()).into_object()
+        self.masker.mask_parameters(self.masked_by_schemas()).object().into_owned()
     }
 
-    fn unless_all_hidden(&self, by_name: impl FnOnce() -> Parameters) -> ExecutionParameters {
+    fn unless_all_hidden(&self, by_name: impl FnOnce() -> Json) -> ExecutionParameters {
         if self.masked.is_some() && hides_all_parameters(schemas(&self.action.body, &self.runner.body)) {
             return ExecutionParameters::Masked(MASK.to_owned());
         }
@@ -78,7 +77,7 @@ impl<'a> ExecutionMask<'a> {
     }
 
     /// Returns the parameters before secrets are masked by value; in clear if everything is shown.
-    fn masked_by_schemas(&self) -> Parameters {
+    fn masked_by_schemas(&self) -> Json {
         let stored = &self.execution.parameters;
         match &self.masked {
             Some(masked) => masked.clone(),
@@ -202,6 +201,21 @@ pub(crate) fn masked_parameters(of_action: Option<&Object>, of_runner: Option<&O
 const RESPOND_ACTION: &str = "st2.inquiry.respond";
 const DOWNLOAD_ACTIONS: [&str; 2] = ["packs.install", "packs.download"];
 
+/// Returns the names of the parameters in which [`hide`] can find a secret; `None` if any parameter can be masked.
+pub(super) fn hideable_parameters<'a>(reference: &str, action: &'a Value, runner: &'a Value) -> Option<Vec<&'a str>> {
+    let schemas = schemas(action, runner);
+    if reference == RESPOND_ACTION || DOWNLOAD_ACTIONS.contains(&reference) || hides_all_parameters(schemas) {
+        return None;
+    }
+    let names = schemas.into_iter().flatten().flat_map(Object::keys).map(String::as_str);
+    Some(names.filter(|name| may_be_hidden(reference, schemas, name)).collect())
+}
+
+/// Returns `false` if [`mask_marked`] can't find a secret in the action's results.
+pub(super) fn may_hide_result(runner: &str, action: &Value) -> bool {
+    runner == inquiry::RUNNER || action.get("output_schema").is_some_and(pycompat::is_truthy)
+}
+
 fn may_be_hidden(action: &str, schemas: [Option<&Object>; 2], parameter: &str) -> bool {
     action == RESPOND_ACTION
         || DOWNLOAD_ACTIONS.contains(&action)
@@ -211,8 +225,7 @@ fn may_be_hidden(action: &str, schemas: [Option<&Object>; 2], parameter: &str) -
 /// Like [`hide_candidates`], but large parameters stay unparsed unless one of them can have a secret.
 pub(crate) fn hide_stored(execution: &Execution, schemas: [Option<&Object>; 2]) -> Option<Object> {
     let Execution { action, parameters, .. } = execution;
-    let names = parameters.keys().filter(|name| may_be_hidden(action, schemas, name));
-    hide(action, schemas, &names.filter_map(|name| Some((name.clone(), parameters.get(name)?.clone()))).collect())
+    hide(action, schemas, &parameters.members_named(|name| may_be_hidden(action, schemas, name)))
 }
 
 /// Like [`hide`], but leaves out the parameters that can't have a secret, which may be large.

@@ -30,7 +30,7 @@ pub struct Decision {
 /// Reads an approval from its execution's result. One that ended before it was pending has only its parameters.
 pub(crate) fn from_result(execution: &Execution, result: &Value) -> Approval {
     Approval::deserialize(result).unwrap_or_else(|_| Approval {
-        title: execution.parameters.get("title").and_then(Value::as_str).unwrap_or_default().to_owned(),
+        title: execution.parameters.member("title").as_deref().and_then(Value::as_str).unwrap_or_default().to_owned(),
         ..Approval::default()
     })
 }

@@ -133,7 +133,7 @@ pub(super) async fn enforced_ttl(
 ) -> Result<Option<Duration>> {
     let has_default = |plan: &Plan| plan.action.parameters.get("ttl").is_some_and(|ttl| ttl.get("default").is_some());
     let is_enforced = execution.runner_type == approval::RUNNER
-        || execution.parameters.get("ttl").is_some_and(|ttl| !ttl.is_null())
+        || execution.parameters.member("ttl").is_some_and(|ttl| !ttl.is_null())
         || has_default(&*Plan::of_execution(services, execution).await?);
     let minutes = result["ttl"].as_f64().filter(|minutes| is_enforced && *minutes > 0.0);
     Ok(minutes.and_then(|minutes| Duration::try_from_secs_f64(minutes * 60.0).ok()).filter(|ttl| *ttl <= MAX_TTL))

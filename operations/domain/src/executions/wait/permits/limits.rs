@@ -53,7 +53,7 @@ pub async fn limits_for(services: &Services, execution: &Execution) -> Result<Ve
         return Ok(Vec::new());
     }
     // An execution whose parameters can't be read fails as soon as it runs.
-    let given = secrets::parameters(services, execution).unwrap_or(Cow::Borrowed(&execution.parameters));
+    let given = secrets::parameters(services, execution).unwrap_or_else(|_| execution.parameters.object());
     let is_given = |name: &str| given.get(name).is_some_and(|value| !value.is_null());
     let are_given = by_attributes.flat_map(|policy| attributes(policy)).all(is_given);
     // What was given has been rendered. Defaults may read the datastore, and all other executions wait meanwhile.

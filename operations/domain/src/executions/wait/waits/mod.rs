@@ -33,7 +33,7 @@ pub(crate) fn admit(services: &Services, plan: &Plan, execution: &mut Execution)
     if plan.runner.name != RUNNER || !plan.runner.enabled || execution.status.is_completed() {
         return Ok(());
     }
-    let settings = WaitSettings::read(&with_defaults(plan, &execution.parameters))?;
+    let settings = WaitSettings::read(&with_defaults(plan, &execution.parameters.object()))?;
     let start = execution.start_timestamp.saturating_add(Duration::from_millis(execution.delay.unwrap_or(0)));
     let mut wait = settings.begin(start);
     let run = execution.parent.unwrap_or(execution.id);
