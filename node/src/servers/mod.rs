@@ -88,7 +88,7 @@ pub async fn external_coordinator(config: &Config, board: &StartupStatus) -> Res
     Ok(coordinator)
 }
 
-/// Like [`workflow`], but doesn't wait for a server that is unavailable.
+/// Like [`workflow()`], but doesn't wait for a server that is unavailable.
 pub async fn workflow_for_node(
     config: &Config,
     data: &DataDir,
