@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use domain::cluster::redundancy::{RiskTracker, Service, assess, report_change};
+use domain::cluster::redundancy::{Service, assess};
 use domain::triggers::REDUNDANCY_TRIGGER;
+use domain::triggers::redundancy_changes::{RiskTracker, report_change};
 use model::TriggerInstance;
 use model::cluster::members::{Caveat, Member, MemberFault, MemberSet};
 use model::cluster::redundancy::{Redundancy, RedundancyState as State};

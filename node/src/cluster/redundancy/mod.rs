@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use domain::Services;
-use domain::cluster::redundancy::{RiskTracker, assess, report_change};
+use domain::cluster::redundancy::assess;
+use domain::triggers::redundancy_changes::{RiskTracker, report_change};
 use model::cluster::redundancy::{Redundancy, RedundancyState};
 use raft::RaftGroup;
 use tokio::sync::Mutex;

@@ -2,6 +2,7 @@
 
 pub mod cause;
 pub mod ownership;
+pub mod redundancy_changes;
 pub mod webhook_rejections;
 pub mod webhooks;
 

@@ -1,4 +1,4 @@
-//! Turns a series of assessments into few events: one for a loss, one if it spreads, and one for its end.
+//! Turns assessments of redundancy into few events: one for a loss, one if it spreads, and one for its end.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use model::resource::to_object;
 use model::{Id, RedundancyRecord, Versioned};
 use store::{Batch, StoreExt};
 
-use crate::triggers::{REDUNDANCY_TRIGGER, pending_instance};
+use super::{REDUNDANCY_TRIGGER, pending_instance};
 use crate::{Feature, Result, Services};
 
 /// Times each risk separately, so that a rolling restart doesn't add up, but the outages of a crashing member do.
