@@ -84,6 +84,38 @@ async fn switch_keeps_work_running_and_outlasts_definitions_and_restarts() -> Re
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn share_lends_no_reserved_parameter_and_ends_when_overwritten() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let node = Node::start_in(dir.path(), NodeOptions { env: Vec::new() }).await?;
+    node.set_users(&["st2admin", "ana"])?;
+    let admin = node.admin().await?;
+    let ana = Api::login(&node.base, "ana", node.password()).await?;
+    admin.post("/v1/packs", &json!({"ref": "ops"})).await?;
+    for name in ["hi", "other"] {
+        let parameters = json!({"cmd": {"default": "echo {{ count }}"}, "count": {"type": "integer", "default": 1}});
+        let action = json!({"pack": "ops", "name": name, "runner_type": "local-shell-cmd", "parameters": parameters});
+        admin.post("/v1/actions", &action).await?;
+    }
+    st2(&admin, "rbac enable --yes --allow-node-user")?;
+    st2(&admin, "action share ops.hi ana")?;
+
+    let rerun = |id: &str| format!("/v1/executions/{id}/re_run");
+    let reserved = rerun(&admin.run("ops.hi", json!({"cwd": "/"})).await?);
+    for body in [json!({}), json!({"parameters": {"count": 2}})] {
+        let refusal = ana.post(&reserved, &body).await.unwrap_err().to_string();
+        assert!(refusal.contains("offer that parameter"), "{refusal}");
+    }
+    for user in [&admin, &ana] {
+        ana.post(&rerun(&user.run("ops.hi", json!({})).await?), &json!({})).await?;
+    }
+
+    let clone = json!({"dest_pack": "ops", "dest_action": "hi", "overwrite": true});
+    admin.post("/v1/actions/ops.other/clone", &clone).await?;
+    assert_eq!(admin.get("/v1/rbac/shares/ops.hi").await?["users"], json!([]));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn colleagues_use_only_their_own_secrets_and_leave_nothing_unreported() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let node = Node::start_in(dir.path(), NodeOptions { env: Vec::new() }).await?;

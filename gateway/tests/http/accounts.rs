@@ -130,6 +130,46 @@ async fn link_ends_when_replaced_expired_or_disabled() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn link_ends_with_the_rights_of_its_creator() {
+    let server = Server::start_custom(
+        domain::Settings::default(),
+        |store| gateway::Access::switched(store, false),
+        Services::new,
+        |_| {},
+    )
+    .await;
+    add(&server, "ana").await;
+    let link_by = async |name: &str| {
+        let token = add(&server, name).await;
+        let request = server.client.post(format!("{}/v1/users/ana/password_link", server.api)).bearer_auth(token);
+        let created = answer(request.json(&json!({})).send().await.unwrap()).await;
+        text(&created.json()["token"])
+    };
+    let of_disabled = link_by("zoe").await;
+    assert_eq!(set_enabled(&server, &server.token, "zoe", false).await.status, 200);
+    assert_eq!(redeem(&server, &of_disabled, SECOND).await.status, 403);
+    let of_demoted = link_by("yan").await;
+    assert_eq!(put(&server, &server.token, "/rbac/switch", json!({"enabled": true})).await.status, 200);
+    assert_eq!(redeem(&server, &of_demoted, SECOND).await.status, 403);
+    assert_eq!(redeem(&server, &link(&server, "ana").await, SECOND).await.status, 200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn action_of_a_disabled_user_starts_nothing() {
+    let server = Server::start().await;
+    add(&server, "ana").await;
+    server.action("acme", "nothing", "noop", json!({})).await;
+    let token =
+        server.action_tokens.issue(Id::fresh(server.now()), "ana", None, server.now(), Duration::from_secs(3600));
+    for (enabled, status) in [(false, 403), (true, 201)] {
+        assert_eq!(set_enabled(&server, &server.token, "ana", enabled).await.status, 200);
+        let request = server.client.post(format!("{}/v1/executions", server.api)).bearer_auth(&token);
+        let got = answer(request.json(&json!({"action": "acme.nothing"})).send().await.unwrap()).await;
+        assert_eq!(got.status, status, "{}", got.text);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn own_change_ends_other_sessions_and_is_throttled() {
     let server = rbac::server(false).await;
     let (own, other) = (add(&server, "zoe").await, login(&server, "zoe", FIRST).await.unwrap());

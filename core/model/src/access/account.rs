@@ -29,6 +29,9 @@ pub struct Account {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PasswordLink {
     pub token_hash: String,
+    /// The administrator on whose rights the link depends; `None` if it was created on a node's host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_by: Option<String>,
     pub expires_at: Timestamp,
 }
 

@@ -4,8 +4,9 @@ use std::path::Path;
 
 use api::actions::{ActionCloneInput, CloneAction};
 use auth::{Permission, Target};
+use content::registration::action_shares;
 use domain::executions::admit::authorship::SavedContent;
-use model::{Action, Id};
+use model::{Action, Id, RoleAssignment};
 use serde_json::json;
 use store::{Batch, Query as Find, StoreExt};
 
@@ -53,8 +54,15 @@ impl Handler for CloneAction {
             domain::secrets::former_secrets::keep::<Action>(ctx.services(), existing.id).await?;
             batch.delete::<Action>(existing.id, Some(existing.rev));
         }
+        let shares = action_shares::find(ctx.services(), &clone.reference).await?;
+        for share in &shares {
+            batch.delete::<RoleAssignment>(share.id, None);
+        }
         batch.insert(&clone);
         changes::commit(&ctx, &pack, &files, batch).await?;
+        for share in &shares {
+            ctx.gateway.publish_change::<RoleAssignment>(share.id);
+        }
         ctx.publish_change::<Action>(clone.id);
         tracing::info!(action = source.reference, clone = clone.reference, user = ctx.identity.user, "action cloned");
         Response::created(&clone)

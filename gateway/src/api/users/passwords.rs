@@ -13,6 +13,7 @@ use api::accounts::{
 use auth::AuthBackend;
 use auth::backend::FileUsers;
 use domain::Feature;
+use domain::access::action_token::OPERATOR;
 use http::StatusCode;
 use http::header::CACHE_CONTROL;
 use model::{AuditEvent, Token, User, Versioned};
@@ -20,7 +21,7 @@ use store::Batch;
 use subtle::ConstantTimeEq;
 
 use super::accounts;
-use crate::auth::passwords::{follow_file, observe_file};
+use crate::auth::passwords::{find_user, follow_file, observe_file};
 use crate::auth::{AuthMode, tokens};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
 use crate::lookup;
@@ -46,9 +47,16 @@ pub(super) fn new_link(ctx: &RequestContext, user: &mut User) -> PasswordLink {
     let token = format!("{}-{}", user.id, hex::encode(rand::random::<[u8; 20]>()));
     let ttl = if user.account.is_invited() { INVITATION_TTL } else { RESET_LINK_TTL };
     let expires_at = ctx.services().now().saturating_add(ttl);
-    user.account.link = Some(model::PasswordLink { token_hash: Token::hash_of(&token), expires_at });
+    let created_by = (ctx.identity.user != OPERATOR).then(|| ctx.identity.user.clone());
+    user.account.link = Some(model::PasswordLink { token_hash: Token::hash_of(&token), created_by, expires_at });
     let url = format!("{}/set-password#{token}", ctx.services().settings.webui_base_url.trim_end_matches('/'));
     PasswordLink { url: Confidential(url), token: Confidential(token), expires_at }
+}
+
+/// Returns `true` if a user is an administrator who isn't locked out.
+async fn can_create_links(ctx: &RequestContext, name: &str) -> Result<bool> {
+    let is_locked_out = find_user(ctx.services(), name).await?.is_some_and(|user| user.doc.is_locked_out());
+    Ok(!is_locked_out && ctx.gateway.options.auth.access.grants(name).await?.is_admin())
 }
 
 /// A user whose password the store can keep: one who was added, or is in the password file.
@@ -86,6 +94,12 @@ impl PasswordOwner {
         let user =
             lookup::by_id::<User>(ctx.services(), id).await?.filter(|user| has_link(&user.doc)).ok_or_else(invalid)?;
         ctx.services().require(Feature::ACCOUNTS)?;
+        let creator = user.account.link.as_ref().and_then(|link| link.created_by.as_deref());
+        if let Some(creator) = creator
+            && !can_create_links(ctx, creator).await?
+        {
+            return Err(invalid());
+        }
         let file = accounts::readable_file(ctx).await.unwrap_or_default();
         let user = follow_file(&ctx.gateway, user, &file).await?;
         let is_present = user.account.is_managed || file.contains_key(&user.name);

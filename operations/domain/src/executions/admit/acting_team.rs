@@ -92,18 +92,32 @@ pub(super) async fn require_joinable(services: &Services, team: &Team, execution
 
 /// Returns a parameter with which the request's writer could run other code, or run it elsewhere.
 fn reserved_parameter<'a>(plan: &Plan, parameters: &'a Object, unchanged: &BTreeSet<String>) -> Option<&'a str> {
-    let is_reserved = |name: &str, value: &Value| {
-        let default = plan.parameters.get(name).map_or(&Value::Null, |schema| &schema["default"]);
-        let is_open =
-            plan.action.parameters.contains_key(name) && (default.is_null() || !CODE_PARAMETERS.contains(&name));
-        let is_changed = !value.is_null() && value != default && !unchanged.contains(name);
-        plan.runner.runner_parameters.contains_key(name)
-            && !HARMLESS_PARAMETERS.contains(&name)
-            && !is_open
-            && is_changed
-    };
-    let parameter = parameters.iter().find(|(name, value)| is_reserved(name, value));
+    let parameter =
+        parameters.iter().find(|(name, value)| !unchanged.contains(name.as_str()) && is_reserved(plan, name, value));
     parameter.map(|(name, _)| name.as_str())
+}
+
+fn is_reserved(plan: &Plan, name: &str, value: &Value) -> bool {
+    let default = plan.parameters.get(name).map_or(&Value::Null, |schema| &schema["default"]);
+    let is_open = plan.action.parameters.contains_key(name) && (default.is_null() || !CODE_PARAMETERS.contains(&name));
+    let is_set = !value.is_null() && value != default;
+    plan.runner.runner_parameters.contains_key(name) && !HARMLESS_PARAMETERS.contains(&name) && !is_open && is_set
+}
+
+/// Makes the reserved parameters that a re-run inherits count as its requester's input, which [`assign`] checks.
+pub(super) fn claim_reserved(plan: &Plan, request: &mut ExecutionRequest) {
+    for name in std::mem::take(&mut request.unchanged) {
+        let schema = plan.parameters.get(name.as_str());
+        let is_fixed = schema.is_some_and(|schema| schema["immutable"] == true);
+        let default = schema.map(|schema| schema["default"].to_string()).unwrap_or_default();
+        if is_fixed || !request.parameters.get(name.as_str()).is_some_and(|value| is_reserved(plan, &name, value)) {
+            request.unchanged.insert(name);
+        } else if default.contains("{{") || default.contains("{%") {
+            // A rendered default looks like a given value, so it is rendered again.
+            request.parameters.retain(|other, _| *other != name);
+            request.inherited.retain(|other| *other != name);
+        }
+    }
 }
 
 /// Fails unless a user may repeat what a team's workflow or rule has started, which has that team's secrets. Operators may

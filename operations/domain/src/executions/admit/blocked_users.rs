@@ -10,9 +10,16 @@ use crate::{DomainError, Result, Services};
 /// Returns the reason why an execution can't start, if it is the request of a blocked user.
 pub(super) async fn find_refusal(services: &Services, execution: &Execution) -> Result<Option<DomainError>> {
     let is_request = execution.parent.is_none() && execution.cause.is_none();
+    let Some(name) = execution.user().filter(|_| is_request) else { return Ok(None) };
+    refusal_of(services, name).await
+}
+
+/// Returns the reason why a user can't request executions, if the user is blocked.
+pub async fn refusal_of(services: &Services, name: &str) -> Result<Option<DomainError>> {
     // The node itself asks under these names, even if a user has one of them too.
-    let is_person = |name: &&str| *name != OPERATOR && *name != services.settings.system_user;
-    let Some(name) = execution.user().filter(|_| is_request).filter(is_person) else { return Ok(None) };
+    if name == OPERATOR || name == services.settings.system_user {
+        return Ok(None);
+    }
     let user = services.store.find_first::<User>(&Query::eq("name", name)).await?;
     let change = match user.and_then(|user| user.account.block) {
         Some(Block::Disabled) => "disabled",

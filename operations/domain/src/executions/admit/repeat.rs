@@ -88,12 +88,16 @@ impl Rerun<'_> {
         let mut request = inherit(services, original).await?;
         check_rerun(services, context.user.as_deref(), &request.parameters, &parameters).await?;
         let changed = edits::changed_names(&request.parameters, &parameters);
+        let mut is_borrowed = false;
         if let Some(user) = caller {
             acting_team::require_rerun(services, user, original, &changed).await?;
             if !tasks.is_empty() {
                 steering::require_steer(services, user, original).await?;
             }
-            Box::pin(require_own_secrets(services, user, original, &parameters, &tasks)).await?;
+            is_borrowed = borrows_by_share(services, user, original).await?;
+            if is_borrowed {
+                Box::pin(require_own_secrets(services, original, &parameters, &tasks)).await?;
+            }
         }
         context.server.acting_team = acting::current(services, original).await?.context.server.acting_team.clone();
         request.unchanged = request.parameters.keys().filter(|name| !changed.contains(*name)).cloned().collect();
@@ -103,6 +107,10 @@ impl Rerun<'_> {
         request.untrusted = UntrustedText { parameters: untrusted, ..UntrustedText::default() };
         request.inherited = request.parameters.keys().filter(|name| !parameters.contains_key(*name)).cloned().collect();
         request.parameters.extend(parameters);
+        if is_borrowed {
+            let plan = Box::pin(Plan::of_execution(services, original)).await?;
+            acting_team::claim_reserved(&plan, &mut request);
+        }
         request.task_input = input;
         let has_same_pool = pool.as_deref().is_none_or(|pool| pool == original.pool.as_str());
         if pool.is_some() {
@@ -128,19 +136,20 @@ impl Rerun<'_> {
     }
 }
 
-/// Fails if a user who has only a share would reuse the secrets that another user, a rule or a workflow has supplied.
+/// Returns `true` if a user who has only a share repeats what another user, a rule or a workflow has requested.
+async fn borrows_by_share(services: &Services, user: &str, original: &Execution) -> Result<bool> {
+    let is_own = original.user() == Some(user) && original.parent.is_none() && original.cause.is_none();
+    let Some(rights) = services.rbac.rights().filter(|_| !is_own) else { return Ok(false) };
+    rights.has_only_by_share(Principal::parse(user), &original.action).await
+}
+
+/// Fails if a re-run would reuse the secrets that the original's requester has supplied.
 async fn require_own_secrets(
     services: &Services,
-    user: &str,
     original: &Execution,
     given: &Object,
     tasks: &[String],
 ) -> Result<()> {
-    let is_own = original.user() == Some(user) && original.parent.is_none() && original.cause.is_none();
-    let Some(rights) = services.rbac.rights().filter(|_| !is_own) else { return Ok(()) };
-    if !rights.has_only_by_share(Principal::parse(user), &original.action).await? {
-        return Ok(());
-    }
     if !tasks.is_empty() && original.secrets.is_some() {
         return Err(Denial::SharedContinuation.into());
     }
