@@ -1,4 +1,4 @@
-//! The pure decision and its wording. Commands, pages, metrics and messages only show the result.
+//! Decides whether the cluster can lose another machine. Commands, pages, metrics and messages only show the result.
 
 use model::cluster::members::{Caveat, Member, MemberFault, MemberSet};
 use model::cluster::redundancy::{ClusterComponent, ComponentRedundancy, MemberHealth, Redundancy, RedundancyState};
