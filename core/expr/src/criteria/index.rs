@@ -101,7 +101,7 @@ pub struct IndexedEvent<'a> {
     is_small: OnceCell<bool>,
     /// The elements of each list; `None` if it is missing or invalid.
     lists: Vec<OnceCell<Option<Vec<MatchInput<'a>>>>>,
-    /// Whether each string of each field occurs; `None` if the field can't be read.
+    /// For each field, the presence of each of its strings; `None` if the field can't be read.
     found: Vec<OnceCell<Option<Vec<bool>>>>,
 }
 
