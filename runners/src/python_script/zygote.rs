@@ -78,6 +78,7 @@ impl Zygote {
     ) -> io::Result<(Arc<Self>, impl Future<Output = ()> + Send + use<>)> {
         let flags = SockFlag::SOCK_CLOEXEC | SockFlag::SOCK_NONBLOCK;
         let (ours, theirs) = socketpair(AddressFamily::Unix, SockType::SeqPacket, None, flags)?;
+        command.args.push("--report-memory".to_owned());
         command.args.extend_from_slice(preload);
         // The loader resolves all symbols now, and not some of them again in each fork. The SDK removes the variable.
         command.environment.insert("LD_BIND_NOW".to_owned(), "1".to_owned());

@@ -3,6 +3,7 @@
 `zygote [module …]` imports the modules and serves forks over the socket at descriptor 3. `once [request]` runs the
 single action or sensor whose control socket is at that descriptor; `request` is the descriptor of a request that was
 read before. `--base-packages=DIRECTORY` before the mode names the last entry of the import path.
+`--report-memory` after `zygote` makes the interpreter report its size.
 """
 
 import os
@@ -11,6 +12,7 @@ from typing import List
 
 CONTROL_FD = 3
 BASE_PACKAGES = "--base-packages="
+REPORT_MEMORY = "--report-memory"
 
 
 def main(arguments: List[str]) -> None:
@@ -33,8 +35,9 @@ def main(arguments: List[str]) -> None:
         from squall_host import zygote
 
         for module in rest:
-            import_module(module)
-        zygote.serve(CONTROL_FD)
+            if module != REPORT_MEMORY:
+                import_module(module)
+        zygote.serve(CONTROL_FD, reports_memory=REPORT_MEMORY in rest)
     elif mode == "once":
         from squall_host import child, shutdown
 

@@ -1,7 +1,9 @@
 """Warm interpreter that forks a process for each action or sensor.
 
-Once ready, and whenever it has preloaded modules, it sends a datagram with the size of its memory (eight bytes,
-little-endian). For each process, the node sends a datagram with four descriptors: stdout, stderr and control socket of
+Once ready, it sends a datagram of one byte. If the node asks for the size of its memory, it sends that instead (eight
+bytes, little-endian), and again whenever it has preloaded modules.
+
+For each process, the node sends a datagram with four descriptors: stdout, stderr and control socket of
 the new process, and a pipe for two reports of four bytes (little-endian): the process id, or a negative error number if
 the fork failed, and later the wait status.
 
@@ -53,7 +55,7 @@ class PendingSuccessor(NamedTuple):
     deadline: float
 
 
-def serve(fd: int) -> NoReturn:
+def serve(fd: int, reports_memory: bool = False) -> NoReturn:
     """Serves requests until the node closes the socket."""
     channel = socket.socket(fileno=fd)
     channel.setblocking(True)
@@ -64,8 +66,8 @@ def serve(fd: int) -> NoReturn:
     signal.signal(signal.SIGCHLD, lambda *_: None)
     imports.before_fork()
     rehearsal.rehearse()
-    first = PrimaryZygote(channel)
-    channel.send(MEMORY.pack(_memory("self")))
+    first = PrimaryZygote(channel, reports_memory)
+    channel.send(MEMORY.pack(_memory("self")) if reports_memory else b"H")
     first.serve()
 
 
@@ -234,7 +236,8 @@ class Successor(Zygote):
 class PrimaryZygote(Zygote):
     """Interpreter that the node started, which creates the successors."""
 
-    def __init__(self, channel: socket.socket) -> None:
+    def __init__(self, channel: socket.socket, reports_memory: bool) -> None:
+        self.reports_memory = reports_memory
         self.report_reader, report_fd = imports.datagram_pipe()
         super().__init__(channel, report_fd, ActionFiles())
         self.private.append(self.report_reader)
@@ -348,8 +351,9 @@ class PrimaryZygote(Zygote):
             else:
                 self._replace(self.current[0], self.current[1])
             self.current = (pending.pid, pending.lifeline_fd, pending.modules)
-            # The socket has room for `MAX_ATTEMPTS` reports. Pages that both processes share count twice.
-            self.channel.send(MEMORY.pack(_memory("self") + _memory(str(pending.pid))))
+            if self.reports_memory:
+                # The socket has room for `MAX_ATTEMPTS` reports. Pages that both processes share count twice.
+                self.channel.send(MEMORY.pack(_memory("self") + _memory(str(pending.pid))))
             return
         _kill(pending.pid)
         self._forget(pending.lifeline_fd)

@@ -14,7 +14,7 @@ def start(mode, channel, inherited=(), **options):
     holder = os.open("/dev/null", os.O_RDONLY)
     try:
         return subprocess.Popen(
-            [sys.executable, "-u", "-X", "utf8", PROGRAM, mode],
+            [sys.executable, "-u", "-X", "utf8", PROGRAM, *mode.split()],
             preexec_fn=lambda: os.dup2(channel.fileno(), CONTROL_FD),
             pass_fds=[CONTROL_FD, *inherited],
             start_new_session=True,

@@ -29,7 +29,7 @@ class Zygote:
     def __init__(self, inherited=()):
         self.channel, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         self.channel.settimeout(TIMEOUT)
-        self.process = host.start("zygote", theirs, inherited)
+        self.process = host.start("zygote --report-memory", theirs, inherited)
         theirs.close()
         self.first_memory = self.next_memory()
 
