@@ -17,11 +17,15 @@
       {{ 'other issuer' in loadbalancer_present.stdout and 'NOT match' not in loadbalancer_present.stdout
          and not loadbalancer_replace_certificate | bool }}
   block:
+    # The script reads its input first, because the task fails if the pipe closes before Ansible has written to it.
     - name: Examine the present certificate
       ansible.builtin.shell:
         cmd: |
+          authority=$(cat)
           [ -s {{ loadbalancer_certificate }} ] || exit 0
-          openssl verify -no_check_time -trusted /dev/stdin {{ loadbalancer_certificate }} || echo other issuer
+          openssl verify -no_check_time -trusted /dev/stdin {{ loadbalancer_certificate }} <<END || echo other issuer
+          $authority
+          END
           {% if loadbalancer_virtual_address %}
           openssl x509 -in {{ loadbalancer_certificate }} -noout -checkip {{ loadbalancer_virtual_address }} || true
           {% endif %}
