@@ -53,7 +53,8 @@ step "it can lose a machine" eventually has_redundancy
 
 step "stop the servers of a host" on 3 systemctl stop mongod patroni rabbitmq-server etcd
 step "its node reports the lost redundancy" eventually lacks_redundancy 3 3 bus failover store workflow
-step "the playbooks' last check names each member" misses_members
+# If that host had PostgreSQL's primary, there may be none until its lease has expired.
+step "the playbooks' last check names each member" eventually misses_members
 step "damage its broker" damage_broker 3
 step "install repairs the servers" play install
 step "the cluster can lose a machine again" eventually has_redundancy
