@@ -67,7 +67,8 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
 
   const setRule = (rule: Rule): void => {
     const next = { rule, base };
-    setDraft(next);
+    // A save may have completed since this render. With the former base, the next one would conflict with it.
+    setDraft(now => ({ rule, base: now.base }));
     // Until the action is known, nobody can tell which of its parameters are secret.
     if (action) keepDraft(next, fieldsOf(action.parameters, action.own));
     else if (Object.keys(namedParameters(rule.action.parameters)).length === 0) keepDraft(next, []);
