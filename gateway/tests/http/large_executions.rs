@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::executions::record::{ancestors, secrets};
+use domain::executions::record::{ancestors, secrets, update};
 use domain::{Parts, Services};
 use model::{Collection, Execution, Id, RuleEnforcement, Status, TriggerInstance};
 use serde_json::{Value, json};
@@ -196,9 +196,19 @@ async fn large_execution_is_read_again_only_after_a_change() {
     assert!(expect("delayed").await > 0);
     assert_eq!(expect("delayed").await, 0);
 
+    // The node knows the outcome of its own change.
+    let resume = |execution: &mut Execution, _| {
+        execution.status = Status::Requested;
+        Ok(true)
+    };
+    update::change_stored(&server.services, id, Some(stored.clone()), None, resume).await.unwrap();
+    assert_eq!(server.get(&status_path).await.json(), "requested");
+    assert_eq!(reads.load(Ordering::SeqCst), 0);
+
     server.store.remove::<Execution>(id).await.unwrap();
     (stored.rev, stored.doc.status, stored.doc.start_timestamp) = (1, Status::Scheduled, server.now());
     server.insert(&stored.doc).await;
+    let stored = server.store.update(stored).await.unwrap();
     server.store.update(stored).await.unwrap();
     assert_eq!(server.get(&status_path).await.json(), "scheduled");
     server.store.remove::<Execution>(id).await.unwrap();

@@ -71,7 +71,7 @@ pub async fn cached(services: &Services, id: Id) -> Result<Option<StoredExecutio
     Ok(None)
 }
 
-/// Caches an execution that was read from a document of this size, if it is large.
+/// Caches a stored execution if it is large. `document_bytes` is the size of the text that it was read from, or 0.
 pub fn remember(services: &Services, execution: &Versioned<Execution>, document_bytes: usize) {
     let event = execution.cause.as_ref().map_or(0, |cause| cause.trigger_instance.as_str().len());
     let shared = execution.parameters.footprint() + event;

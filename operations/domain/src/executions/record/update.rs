@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use store::{Batch, StoreError, StoreExt};
 
 use crate::executions::StoredExecution;
-use crate::executions::record::results;
+use crate::executions::record::{large, results};
 use crate::{DomainError, Result, Services};
 
 /// Reads an execution, applies `change`, stores it with a compare-and-set and publishes it; starts again after a
@@ -119,6 +119,8 @@ pub(crate) fn is_read_often(execution: &Execution) -> bool {
 
 /// Publishes all that a write has changed. Before it, the execution `was` in that status, with `logged` entries in its log.
 pub(crate) async fn publish_write(services: &Services, written: &StoredExecution, was: Status, logged: usize) {
+    // Clients answer the event with a request for the execution.
+    large::remember(services, written, 0);
     if let Some(observer) = services.observer.as_ref().filter(|_| written.status != was) {
         observer.on_status_change(written, was);
     }
