@@ -23,7 +23,7 @@ fn runner_types() -> Vec<&'static str> {
 
 /// Creates the directory `packs` in `dir`, and returns services that keep their files there.
 pub fn pack_services(dir: &Path, store: Arc<dyn Store>) -> Arc<Services> {
-    std::fs::create_dir(dir.join("packs")).unwrap();
+    std::fs::create_dir_all(dir.join("packs")).unwrap();
     let settings = Settings {
         pack_dirs: vec![workspace().join("packs"), dir.join("packs")],
         base_path: dir.to_owned(),

@@ -57,8 +57,6 @@ pub async fn resolve(
     if let Some(revision) = approved {
         task.pinned.packs.entry(pack.to_owned()).or_insert(revision);
     }
-    // A registration may commit between any two reads.
-    let before = services.catalog.revision(pack).await?;
     let (latest, dropped) = match services.catalog.action(reference).await? {
         Some(action) => (action, None),
         None => {
@@ -72,7 +70,7 @@ pub async fn resolve(
         }
     };
     if let Some(&revision) = task.pinned.packs.get(pack)
-        && (dropped.is_some() || before != Some(revision) || services.catalog.revision(pack).await? != before)
+        && (dropped.is_some() || services.catalog.revision_of(&latest).await? != Some(revision))
     {
         if let Some(action) = Box::pin(defined(services, pack, revision)).await?.get(reference) {
             task.former = Some(Arc::new(Action { id: latest.id, enabled: latest.enabled, ..action.clone() }));

@@ -2,6 +2,7 @@
 
 mod dropped;
 mod foreign_repositories;
+mod pinned_tasks;
 mod repository_programs;
 mod virtualenvs;
 

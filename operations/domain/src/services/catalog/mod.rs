@@ -98,6 +98,8 @@ pub struct Catalog {
 #[derive(Debug, Default)]
 struct Caches {
     actions: Cache<Arc<Action>>,
+    /// Each action with the revision that was registered when it was read.
+    action_revisions: Cache<(Arc<Action>, Option<Id>)>,
     runner_types: Cache<Arc<RunnerType>>,
     plans: Cache<Arc<Plan>>,
     action_digests: Cache<Arc<ResourceSnapshot>>,
@@ -129,6 +131,7 @@ impl Caches {
         // Actions and their revision change in one commit, but its events arrive one by one.
         let is_registration = is(Action::COLLECTION) || is(PackDeployment::COLLECTION);
         self.actions.clear_if(is_registration);
+        self.action_revisions.clear_if(is_registration);
         self.action_digests.clear_if(is_registration);
         self.runner_types.clear_if(is(RunnerType::COLLECTION));
         self.plans.clear_if(is_registration || is(RunnerType::COLLECTION));
@@ -306,9 +309,25 @@ impl Catalog {
 
     /// Returns the [`registered_revision`] of a pack; `None` if the pack has no revisions.
     pub async fn revision(&self, pack: &str) -> Result<Option<Id>, StoreError> {
-        let load =
-            async { Ok(Some(self.one::<PackDeployment>("pack", pack).await?.as_deref().map(registered_revision))) };
+        let load = async { self.read_revision(pack).await.map(Some) };
         Ok(self.caches.revisions.get(pack, load).await?.flatten())
+    }
+
+    /// Returns the revision with which an action was registered, if that is certain. [`Self::action`] and
+    /// [`Self::revision`] can't tell, because another node may register the pack between the reads that they have cached.
+    pub async fn revision_of(&self, action: &Arc<Action>) -> Result<Option<Id>, StoreError> {
+        let load = async {
+            let before = self.read_revision(&action.pack).await?;
+            let is_stored = self.one::<Action>("ref", &action.reference).await?.as_ref() == Some(action);
+            let is_certain = is_stored && self.read_revision(&action.pack).await? == before;
+            Ok(is_certain.then(|| (action.clone(), before)))
+        };
+        let found = self.caches.action_revisions.get(&action.reference, load).await?;
+        Ok(found.filter(|(known, _)| Arc::ptr_eq(known, action) || known == action).and_then(|(_, revision)| revision))
+    }
+
+    async fn read_revision(&self, pack: &str) -> Result<Option<Id>, StoreError> {
+        Ok(self.one::<PackDeployment>("pack", pack).await?.as_deref().map(registered_revision))
     }
 
     pub async fn config(&self, pack: &str) -> Result<Option<Arc<Config>>, StoreError> {
