@@ -109,3 +109,11 @@ async fn rollouts_outlast_a_cold_start() -> Result<()> {
     let nemeses: [&[Nemesis]; 2] = [&[Nemesis::ColdStart], &[Nemesis::Kill]];
     run_round("rollouts_outlast_a_cold_start", TestClusterOptions::default(), workloads, &nemeses).await
 }
+
+/// A node with a full disk can't unpack the revisions that are deployed meanwhile.
+#[tokio::test(flavor = "multi_thread")]
+async fn rollouts_outlast_full_disks() -> Result<()> {
+    let options = TestClusterOptions { disk_size: Some("200m".to_owned()), ..TestClusterOptions::default() };
+    let nemeses: [&[Nemesis]; 6] = [&[Nemesis::FullDisk]; 6];
+    run_round("rollouts_outlast_full_disks", options, vec![WorkloadKind::Rollouts], &nemeses).await
+}

@@ -7,7 +7,7 @@ use content::install::python::virtualenv::{self, BuildRequest};
 use content::install::{history, packs_root, revision_of};
 use content::registration::former_actions;
 use content::revisions::activation;
-use domain::executions;
+use domain::{DomainError, executions};
 use model::{Id, PackDeployment, PinnedRevisions};
 
 use crate::python_script::interpreter::Interpreter;
@@ -19,7 +19,7 @@ impl Attempt<'_> {
     }
 
     /// Returns the directory of the execution's revision, given the `active` one. A local override takes precedence.
-    pub(crate) async fn pinned_directory(&self, active: PathBuf) -> Result<PathBuf, AttemptError> {
+    pub(crate) async fn pinned_directory(&self, active: PathBuf) -> domain::Result<PathBuf> {
         let pack = &self.action.pack;
         let records_revision =
             self.execution.parent.is_none() && (self.execution.action_is_workflow || self.execution.pinned.is_some());
@@ -39,9 +39,9 @@ impl Attempt<'_> {
         }
         if revision != current {
             match Box::pin(activation::unpacked(self.services, pack, revision)).await? {
-                Some(directory) => return Ok(tokio::fs::canonicalize(directory).await?),
+                Some(directory) => return tokio::fs::canonicalize(directory).await.map_err(DomainError::invalid),
                 None if is_approved => {
-                    return Err(AttemptError(format!(
+                    return Err(DomainError::Invalid(format!(
                         "The approved revision {revision} of pack \"{pack}\" no longer exists."
                     )));
                 }
@@ -76,13 +76,13 @@ impl Attempt<'_> {
     }
 
     /// Returns the directory of the execution's revision if its pack was removed.
-    pub(crate) async fn removed_directory(&self) -> Result<Option<PathBuf>, AttemptError> {
+    pub(crate) async fn removed_directory(&self) -> domain::Result<Option<PathBuf>> {
         let (services, pack) = (self.services, &self.action.pack);
         if let Some(revision) = self.pinned_revision()
             && services.catalog.pack(pack).await?.is_none()
             && let Some(directory) = activation::unpacked(services, pack, revision).await?
         {
-            return Ok(Some(tokio::fs::canonicalize(directory).await?));
+            return tokio::fs::canonicalize(directory).await.map(Some).map_err(DomainError::invalid);
         }
         Ok(None)
     }
@@ -97,14 +97,14 @@ impl Attempt<'_> {
             !active.as_ref().is_ok_and(|active| revision_of(pack, active).is_none_or(|current| current == *revision))
         };
         let pinned = workflow.pinned.as_ref().and_then(|pinned| pinned.packs.get(pack).copied());
-        let Some(revision) = pinned.filter(is_inactive) else { return active.map(Some) };
+        let Some(revision) = pinned.filter(is_inactive) else { return Ok(Some(active?)) };
         let gone = || AttemptError(format!("The workflow's revision {revision} of pack \"{pack}\" no longer exists."));
         let directory = activation::unpacked(self.services, pack, revision).await?.ok_or_else(gone)?;
         Ok(Some(tokio::fs::canonicalize(directory).await?))
     }
 
     /// Records the revision with which the execution starts.
-    async fn pin(&self, revision: Option<Id>) -> Result<(), AttemptError> {
+    async fn pin(&self, revision: Option<Id>) -> domain::Result<()> {
         if self.pinned_revision() != revision {
             let packs = BTreeMap::from_iter(revision.map(|revision| (self.action.pack.clone(), revision)));
             Box::pin(executions::update(self.services, self.execution.id, |execution, _| {
@@ -139,7 +139,7 @@ impl Attempt<'_> {
         let is_desired = desired.as_ref().is_some_and(|desired| desired.content == revision);
         let is_installed = desired.is_some();
         let current = desired.map(|desired| desired.origin.python_settings).unwrap_or_default();
-        let former = history::python_settings(services, pack, revision).await.map_err(domain::DomainError::from)?;
+        let former = history::python_settings(services, pack, revision).await.map_err(DomainError::from)?;
         let settings = former.as_ref().filter(|_| !is_desired).unwrap_or(&current);
         if is_installed
             && *settings == current

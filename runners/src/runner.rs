@@ -5,12 +5,12 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use domain::Services;
 use domain::access::{acting, token_permissions};
 use domain::executions::admit::draft;
 use domain::executions::run::remote_work;
 use domain::secrets::external_secrets::SecretValues;
 use domain::secrets::masking::SecretTexts;
+use domain::{DomainError, Services};
 use expr::params::FinalParameters;
 use model::execution::remote_work::RemoteWork;
 use model::{Action, Execution, Json, Object, Status, Versioned};
@@ -186,34 +186,34 @@ impl Attempt<'_> {
     }
 
     /// Returns the definition that this execution of a workflow runs instead of the saved one; `None` for most.
-    pub async fn draft(&self) -> Result<Option<String>, AttemptError> {
+    pub async fn draft(&self) -> domain::Result<Option<String>> {
         // Only drafts lack an entry point.
         if !self.action.entry_point.is_empty() {
             return Ok(None);
         }
-        Ok(draft::definition(self.services, self.execution).await?)
+        draft::definition(self.services, self.execution).await
     }
 
-    pub(crate) async fn install_context(&self) -> Result<content::InstallContext, AttemptError> {
+    pub(crate) async fn install_context(&self) -> domain::Result<content::InstallContext> {
         Ok(content::InstallContext {
             services: self.services.clone(),
             python: self.host.python.own().await.ok(),
             environment: content::install::proxies::variables(self.services, self.user()).await?,
-            user: self.host.python.user()?.cloned(),
+            user: self.host.python.user().map_err(|AttemptError(reason)| DomainError::Invalid(reason))?.cloned(),
             progress: content::install::Progress::default(),
         })
     }
 
     /// Returns the absolute path of the action's pack, which is fetched first if only other nodes have it. For a task
     /// that is the revision of its workflow.
-    pub async fn pack_directory(&self) -> Result<PathBuf, AttemptError> {
+    pub async fn pack_directory(&self) -> domain::Result<PathBuf> {
         match self.active_directory(&self.action.pack).await {
             Ok(active) => self.pinned_directory(active).await,
             Err(error) => Box::pin(self.removed_directory()).await?.ok_or(error),
         }
     }
 
-    pub(crate) async fn active_directory(&self, pack: &str) -> Result<PathBuf, AttemptError> {
+    pub(crate) async fn active_directory(&self, pack: &str) -> domain::Result<PathBuf> {
         if let Some(found) = self.pack_on_disk(pack).await? {
             return Ok(found);
         }
@@ -226,9 +226,9 @@ impl Attempt<'_> {
         if let Some(path) = self.services.catalog.pack(pack).await?.and_then(|pack| pack.path.clone())
             && tokio::fs::try_exists(&path).await.unwrap_or(false)
         {
-            return Ok(std::path::absolute(path)?);
+            return std::path::absolute(path).map_err(DomainError::invalid);
         }
-        Err(AttemptError(format!("the directory of pack \"{pack}\" is not on this node")))
+        Err(DomainError::Invalid(format!("the directory of pack \"{pack}\" is not on this node")))
     }
 
     /// Returns the directory with the action's files: the pack's, or that of the revision `content_version`.
@@ -257,7 +257,7 @@ impl Attempt<'_> {
         named.to_owned()
     }
 
-    async fn pack_on_disk(&self, pack: &str) -> Result<Option<PathBuf>, AttemptError> {
+    async fn pack_on_disk(&self, pack: &str) -> domain::Result<Option<PathBuf>> {
         let directories = &self.services.settings.pack_dirs;
         let candidates: Vec<PathBuf> = directories.iter().map(|directory| directory.join(pack)).collect();
         let find = move || -> std::io::Result<Option<PathBuf>> {
@@ -266,7 +266,7 @@ impl Attempt<'_> {
             let path = if found.is_symlink() { found.canonicalize()? } else { found };
             std::path::absolute(path).map(Some)
         };
-        Ok(tokio::task::spawn_blocking(find).await??)
+        tokio::task::spawn_blocking(find).await.map_err(DomainError::invalid)?.map_err(DomainError::invalid)
     }
 
     /// Returns the path of the action's entry point. A relative one is below the pack's `actions`, and an absolute one

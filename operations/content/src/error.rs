@@ -1,6 +1,7 @@
 //! Errors of the installation of packs.
 
 use std::any::Any;
+use std::io::ErrorKind;
 
 use domain::DomainError;
 use store::StoreError;
@@ -32,6 +33,16 @@ impl InstallError {
     pub fn disk(what: impl Into<String>) -> impl FnOnce(std::io::Error) -> Self {
         let what = what.into();
         move |error| Self::Disk { what, error }
+    }
+
+    /// Turns a full disk into a [retryable](StoreError::is_retryable) error, for work that another node can do.
+    pub(crate) fn retryable_if_full(self) -> Self {
+        match &self {
+            Self::Disk { error, .. } if matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded) => {
+                StoreError::Full(format!("on this node's disk, {self}")).into()
+            }
+            _ => self,
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use domain::executions;
 use domain::executions::admit::authorship::{self, SavedContent};
 use model::OwnedPrincipal;
 
+use super::handoff::HandoffError;
 use crate::runner::{Attempt, AttemptError};
 
 /// Finds the authors of a saved workflow, whose definition was read from `file`, and stores them in its execution.
@@ -16,11 +17,12 @@ pub(super) async fn store_authors(
     pack: &Path,
     file: &Path,
     text: &str,
-) -> Result<Vec<OwnedPrincipal>, AttemptError> {
+) -> Result<Vec<OwnedPrincipal>, HandoffError> {
     if !run.services.rbac.is_on() {
         return Ok(Vec::new());
     }
-    let (pack, file) = tokio::try_join!(tokio::fs::canonicalize(pack), tokio::fs::canonicalize(file))?;
+    let (pack, file) =
+        tokio::try_join!(tokio::fs::canonicalize(pack), tokio::fs::canonicalize(file)).map_err(AttemptError::from)?;
     let content = SavedContent::from_file(&run.action.pack, file.strip_prefix(pack).unwrap_or(&file), text.as_bytes());
     let authors = authorship::authors(run.services, run.action, content).await?;
     if authors != run.execution.authors {

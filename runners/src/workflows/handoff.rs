@@ -222,7 +222,7 @@ async fn repinned(run: &Attempt<'_>) -> domain::Result<Option<Box<model::Executi
 }
 
 /// Returns the text of a draft, or else of the action's file, whose authors are stored in the execution.
-async fn definition_text(run: &Attempt<'_>) -> Result<String, AttemptError> {
+async fn definition_text(run: &Attempt<'_>) -> Result<String, HandoffError> {
     if let Some(draft) = run.draft().await? {
         return Ok(draft);
     }

@@ -114,7 +114,7 @@ pub async fn fetch(services: &Services, deployment: &PackDeployment) -> Result<P
 
 /// Like [`fetch`], for any revision. Returns `None` if neither this disk nor the store has it.
 pub async fn unpacked(services: &Services, pack: &str, content: Id) -> Result<Option<PathBuf>> {
-    unpack(services, pack, content, None).await
+    unpack(services, pack, content, None).await.map_err(InstallError::retryable_if_full)
 }
 
 /// Returns the active revision if it comes from the same installation as the desired one, so that only edits differ.

@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::node_status;
-use crate::error::{Result, blocking};
+use crate::error::{InstallError, Result, blocking};
 use crate::install::python::virtualenv::{self, BuildRequest};
 use crate::install::{InstallContext, change, packs_root, proxies, removal};
 use crate::registration::config_sync;
@@ -277,7 +277,7 @@ pub fn ensure_deployed<'a>(context: &'a InstallContext, pack: &'a str) -> BoxFut
     Box::pin(async move {
         match activation::desired_deployment(&context.services, pack).await? {
             Some(deployment) if !node_status::is_done(&context.services, &deployment).await? => {
-                deploy_pack(context, &deployment).await
+                deploy_pack(context, &deployment).await.map_err(InstallError::retryable_if_full)
             }
             _ => Ok(()),
         }
