@@ -8,7 +8,7 @@ use e2e::Api;
 use e2e::repo::{manifest, write};
 use model::Status;
 use serde_json::json;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::installation::Installation;
 
@@ -17,14 +17,14 @@ const ACTION: &str = "{name: probe, runner_type: orquesta, entry_point: workflow
 const WORKFLOW: &str = "{version: 1.0, tasks: {work: {action: core.local, input: {cmd: date}, retry: {count: 20}}}}";
 /// Time after which the cluster counts as stuck, even on a busy machine. The checker has the promised limit.
 const WORK_TIMEOUT: Duration = Duration::from_secs(240);
+const PREPARATION_TIMEOUT: Duration = Duration::from_secs(30);
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Returns once the workflow has succeeded, with the host still missing.
 pub async fn begin(installation: &mut dyn Installation, missing: usize) -> Result<()> {
     let (balancer, password) = (installation.balancer(), installation.password());
-    let api = Api::login(balancer, "st2admin", password).await?;
-    let rule = create_rule(&api, installation.shared()).await?;
+    let (api, rule) = prepare(balancer, password, installation.shared()).await?;
     installation.black_out().await?;
     installation.boot(Some(missing)).await?;
 
@@ -47,6 +47,21 @@ pub async fn begin(installation: &mut dyn Installation, missing: usize) -> Resul
         completed.with_context(|| format!("no webhook ran its workflow within {WORK_TIMEOUT:?} of the boot"))?;
     ensure!(workflow["status"] == "succeeded", "the webhook's workflow didn't succeed: {workflow}");
     Ok(())
+}
+
+/// Logs in and creates the rule. The load balancer may not have noticed the end of the previous fault yet.
+async fn prepare(balancer: &str, password: &str, shared: &Path) -> Result<(Api, String)> {
+    let deadline = Instant::now() + PREPARATION_TIMEOUT;
+    loop {
+        let attempt = async {
+            let api = Api::login(balancer, "st2admin", password).await?;
+            create_rule(&api, shared).await.map(|rule| (api, rule))
+        };
+        match attempt.await {
+            Err(_) if Instant::now() < deadline => sleep(CHECK_INTERVAL).await,
+            prepared => return prepared,
+        }
+    }
 }
 
 /// Registers the workflow and a new rule for it. Returns the name of the rule, which is also that of its webhook.
