@@ -39,4 +39,4 @@ pub use reply::Reply;
 pub use response::Response;
 pub use route::{Handler, Route, RouteAccess, Spec};
 pub use scan::Scan;
-pub use search::{RowSearch, list_found};
+pub use search::{RowSearch, SearchText, list_found};

@@ -20,6 +20,33 @@ const MAX_TIME: Duration = Duration::from_secs(1);
 /// The last document that was read, for `after`, if there may be more.
 const NEXT: HeaderName = HeaderName::from_static("x-next");
 
+/// The text of `contains`, which matches in any case.
+#[derive(Debug)]
+pub struct SearchText {
+    typed: String,
+    /// Its spelling inside a JSON string, if that differs.
+    escaped: Option<String>,
+}
+
+impl SearchText {
+    pub fn new(text: &str) -> Self {
+        let typed = text.to_lowercase();
+        let quoted = serde_json::Value::from(typed.as_str()).to_string();
+        let escaped = quoted.get(1..quoted.len() - 1).filter(|escaped| *escaped != typed).map(str::to_owned);
+        Self { typed, escaped }
+    }
+
+    pub fn is_in(&self, text: &str) -> bool {
+        text.to_lowercase().contains(&self.typed)
+    }
+
+    /// Returns `true` if it is in the JSON text, or in one of its strings.
+    pub fn is_in_json(&self, json: &str) -> bool {
+        let json = json.to_lowercase();
+        json.contains(&self.typed) || self.escaped.as_ref().is_some_and(|escaped| json.contains(escaped))
+    }
+}
+
 pub trait RowSearch<T>: Send + Sync {
     type Row: Serialize + Send;
 

@@ -70,7 +70,8 @@ async fn searches_find_exactly_what_the_api_shows() {
     for text in TEXTS.into_iter().chain(["KÖLN", "********", "Exit", "a\\\"b", "host\":\"w", "\\u0001"]) {
         let contains = |part: &str| part.to_lowercase().contains(&text.to_lowercase());
         let fitting = shown().filter(|(whole, row)| {
-            contains(&whole["parameters"].to_string()) || row["error"].as_str().is_some_and(contains)
+            let texts = [&whole["parameters"]["host"], &row["error"]];
+            contains(&whole["parameters"].to_string()) || texts.into_iter().filter_map(Value::as_str).any(contains)
         });
         let expected = Vec::from_iter(fitting.map(|(_, row)| row["id"].clone()));
         assert_eq!(search(&server, "contains", text).await, expected, "{text}");

@@ -9,12 +9,12 @@ use model::{Execution, Status, Versioned};
 use store::{Condition, Document, Order};
 
 use super::row;
-use crate::http::{ApiError, List, RequestContext, Result, RowSearch};
+use crate::http::{ApiError, List, RequestContext, Result, RowSearch, SearchText};
 
 #[derive(Debug)]
 pub struct Search {
-    /// Text in the parameters or the error, in lower case.
-    contains: Option<String>,
+    /// Text in the parameters or the error.
+    contains: Option<SearchText>,
     min_elapsed: Duration,
     reader: StoredTextReader,
 }
@@ -22,7 +22,7 @@ pub struct Search {
 impl Search {
     /// Returns `None` if the request has no such conditions.
     pub fn parse(query: &ExecutionListQuery) -> Result<Option<Self>> {
-        let contains = query.contains.as_deref().map(str::to_lowercase);
+        let contains = query.contains.as_deref().map(SearchText::new);
         let seconds = query.min_seconds;
         if contains.is_none() && seconds.is_none() {
             return Ok(None);
@@ -48,7 +48,7 @@ impl RowSearch<Execution> for Search {
         let Some(wanted) = &self.contains else { return false };
         let stored = self.reader.read(ctx.services(), document).await;
         // The error of a failed execution can have words that its result lacks, such as "Exit code".
-        stored.is_some_and(|stored| !stored.status.is_failed() && !stored.parameters.to_lowercase().contains(wanted))
+        stored.is_some_and(|stored| !stored.status.is_failed() && !wanted.is_in_json(stored.parameters))
     }
 
     async fn row(&self, ctx: &RequestContext, execution: &Versioned<Execution>) -> Result<Option<ExecutionEntry>> {
@@ -63,7 +63,7 @@ impl RowSearch<Execution> for Search {
         let shown = view::execution_parts(ctx.services(), execution, ViewOptions::default(), &wants).await?;
         let parameters = shown.parameters.map(|parameters| parameters.to_json().to_text()).unwrap_or_default();
         let error = row.error.as_deref().unwrap_or_default();
-        let fits = [&*parameters, error].iter().any(|text| text.to_lowercase().contains(wanted));
+        let fits = wanted.is_in_json(&parameters) || wanted.is_in(error);
         Ok(fits.then(|| row.into()))
     }
 }

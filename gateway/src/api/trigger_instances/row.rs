@@ -11,7 +11,7 @@ use store::{Condition, Histogram, Query as Find};
 
 use super::show;
 use crate::api::executions::row::{about, about_fields};
-use crate::http::{List, RequestContext, Response, Result, RowSearch, View, list_found};
+use crate::http::{List, RequestContext, Response, Result, RowSearch, SearchText, View, list_found};
 
 /// Largest difference between the clocks of nodes that is allowed for.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(3600);
@@ -24,7 +24,7 @@ pub async fn list(
     shows_secrets: bool,
 ) -> Result<Response<Vec<TriggerInstanceEntry>>> {
     if let Some(text) = contains {
-        return list_found(ctx, list, &PayloadSearch { text: text.to_lowercase(), shows_secrets }).await;
+        return list_found(ctx, list, &PayloadSearch { text: SearchText::new(text), shows_secrets }).await;
     }
     let show_rows = move |ctx: Arc<RequestContext>, found: Vec<Versioned<TriggerInstance>>| async move {
         let instances = found.into_iter().map(|row| show(ctx.services(), row.doc, shows_secrets)).collect();
@@ -35,8 +35,7 @@ pub async fn list(
 
 /// Search for a text in payloads.
 struct PayloadSearch {
-    /// In lower case.
-    text: String,
+    text: SearchText,
     shows_secrets: bool,
 }
 
@@ -46,7 +45,7 @@ impl RowSearch<TriggerInstance> for PayloadSearch {
     async fn row(&self, ctx: &RequestContext, instance: &Versioned<TriggerInstance>) -> Result<Option<Self::Row>> {
         // Credentials are masked here, so nobody can guess them by searching.
         let instance = show(ctx.services(), instance.doc.clone(), self.shows_secrets);
-        if !instance.payload.to_string().to_lowercase().contains(&self.text) {
+        if !self.text.is_in_json(&instance.payload.to_string()) {
             return Ok(None);
         }
         Ok(rows(ctx, vec![instance]).await?.pop())
