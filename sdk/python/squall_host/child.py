@@ -28,6 +28,7 @@ from typing import Any, Callable, Dict, Optional
 from squall_host import action as actions
 from squall_host import environment_restart, imports, pending_packages, result_encoding, shutdown, tracebacks
 from squall_host.action_files import ActionFiles
+from squall_host.import_path import ImportPath
 
 FRAME = struct.Struct("<Q")
 # Exit code for a returned status that is neither a boolean nor `None`.
@@ -153,6 +154,7 @@ def _prepare(request: Dict[str, Any], control: Optional[int]) -> None:
     sys.path[:] = path
     if imports.preloaded:
         imports.give_way(first)
+        sys.path = ImportPath(path)
     if request.get("packages"):
         pending_packages.expect(request["packages"], directory, _wait_reporter(control))
     sys.argv[:] = [request["file_path"]]

@@ -145,8 +145,14 @@ def give_way(directories: Iterable[str]) -> None:
         for entry in entries:
             top = entry[:-3] if entry.endswith(".py") else entry
             if top in preloaded and not _is_loaded_from(top, own):
-                for name in [name for name in sys.modules if name == top or name.startswith(top + ".")]:
-                    del sys.modules[name]
+                unload(top)
+
+
+def unload(top: str) -> None:
+    """Removes a preloaded module with its submodules, so that the next import searches for it."""
+    preloaded.discard(top)
+    for name in [name for name in sys.modules if name == top or name.startswith(top + ".")]:
+        del sys.modules[name]
 
 
 def _is_loaded_from(name: str, directories: Tuple[str, ...]) -> bool:

@@ -84,6 +84,33 @@ class ImportsTest(unittest.TestCase):
         """
         self.assert_fine(self.run_code(code, decimal="OWN = 1"))
 
+    def test_a_changed_path_selects_the_same_library_as_in_a_fresh_interpreter(self):
+        code = """
+            import os
+            from squall_host import child
+            vendor = directory + "/vendor"
+            os.makedirs(vendor + "/library")
+            with open(vendor + "/library/__init__.py", "w") as file:
+                file.write("COPY = 'vendored'")
+            imports.load(%r)
+            child._prepare({"file_path": vendor + "/job.py"}, None)
+            import job
+            print(job.library.COPY)
+        """
+        for change, expected in (
+            ("sys.path.insert(0, vendor)", "vendored"),
+            ("sys.path[:0] = [vendor]", "vendored"),
+            ("sys.path = [vendor] + sys.path", "vendored"),
+            ("sys.path.append(vendor)", "installed"),
+            ("sys.path.insert(len(sys.path), vendor)", "installed"),
+            ("from library import call; sys.path.insert(0, vendor)", "installed"),
+        ):
+            job = "import sys\nfrom __main__ import vendor\n%s\nimport library" % change
+            for preloaded in ([], ["library"]):
+                run = self.run_code(code % preloaded, job=job, library="COPY = 'installed'\ndef call(): pass")
+                self.assert_fine(run)
+                self.assertEqual(run.stdout.strip(), expected, (change, preloaded))
+
     def test_runs_tell_what_they_imported(self):
         code = """
             import socket
