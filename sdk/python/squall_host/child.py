@@ -87,8 +87,9 @@ def _receive(control: int, request_fd: Optional[int]) -> Dict[str, Any]:
         os.setgroups(user["groups"])
         os.setgid(user["gid"])
         os.setuid(user["uid"])
-    variables = request.get("env")
-    if variables and environment_restart.is_needed(variables):
+    variables = request.get("env") or {}
+    replaces_library = imports.preloaded and imports.give_way(request.get("path", []))
+    if replaces_library or environment_restart.is_needed(variables):
         environment_restart.restart(control, json.dumps(request).encode(), variables)
     return request
 
@@ -142,9 +143,10 @@ def _prepare(request: Dict[str, Any], control: Optional[int]) -> None:
     if "TZ" in variables:
         time.tzset()
     limits = request.get("limits")
+    first = request.get("path", [])
     if limits:
         _limit(limits)
-    first = request.get("path", [])
+        imports.give_way(first)
     directory = request["file_path"].rpartition("/")[0]
     path = [*first, _SDK]
     for entry in sys.path:
@@ -153,7 +155,6 @@ def _prepare(request: Dict[str, Any], control: Optional[int]) -> None:
     path.append(directory)
     sys.path[:] = path
     if imports.preloaded:
-        imports.give_way(first)
         sys.path = ImportPath(path)
     if request.get("packages"):
         pending_packages.expect(request["packages"], directory, _wait_reporter(control))

@@ -2,6 +2,7 @@
 `PYTHON…` for the interpreter.
 
 A request that sets one is handled by a new interpreter in the same process, with the same process id and descriptors.
+So is that of a pack which replaces a preloaded library.
 """
 
 import os

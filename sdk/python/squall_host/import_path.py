@@ -5,15 +5,12 @@ Python doesn't search the path for a loaded module, so a preloaded library would
 
 import os
 import sys
-import sysconfig
 from types import FunctionType, ModuleType
-from typing import Any, Iterator, List, Optional, SupportsIndex
+from typing import Any, Iterator, List, SupportsIndex
 
 from squall_host import imports
 
 __all__ = ["ImportPath"]
-
-_STANDARD_LIBRARY = sysconfig.get_path("stdlib")
 
 
 class ImportPath(List[str]):
@@ -41,9 +38,9 @@ class ImportPath(List[str]):
             # The action's own directory is already there, at the end.
             if isinstance(entry, str) and self.count(entry) > before.count(entry):
                 for name in _preloaded_names(entry):
-                    source = _source_entry(name)
+                    source = imports.library_directory(name)
                     is_hidden = source in self and source not in self[: position + 1]
-                    if is_hidden and source != _STANDARD_LIBRARY and not _is_used_by_pack(name):
+                    if is_hidden and not _is_used_by_pack(name):
                         imports.unload(name)
 
 
@@ -54,19 +51,9 @@ def _preloaded_names(directory: str) -> Iterator[str]:
     except (OSError, ValueError):
         return
     for entry in entries:
-        if entry.endswith(".py") and entry[:-3] in imports.preloaded:
-            yield entry[:-3]
-        elif entry in imports.preloaded and os.path.isfile(os.path.join(directory, entry, "__init__.py")):
-            yield entry
-
-
-def _source_entry(name: str) -> Optional[str]:
-    """Returns the entry of the import path from which a module was loaded, if any."""
-    spec = getattr(sys.modules.get(name), "__spec__", None)
-    if spec is None or not spec.has_location:
-        return None
-    directory: str = os.path.dirname(spec.origin)
-    return os.path.dirname(directory) if spec.submodule_search_locations else directory
+        name = entry[:-3] if entry.endswith(".py") else entry
+        if name in imports.preloaded and imports.is_module(directory, entry):
+            yield name
 
 
 def _is_used_by_pack(name: str) -> bool:

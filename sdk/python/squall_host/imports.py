@@ -134,8 +134,11 @@ def _traces() -> Tuple[Any, ...]:
     )
 
 
-def give_way(directories: Iterable[str]) -> None:
-    """Unloads preloaded modules that a pack replaces by its own in one of the directories."""
+def give_way(directories: Iterable[str]) -> bool:
+    """Unloads preloaded modules that a pack replaces by its own in one of the directories. Returns `True` if one is an
+    installed library, which other preloaded ones may have imported.
+    """
+    is_library = False
     for directory in directories:
         try:
             entries = os.listdir(directory)
@@ -145,7 +148,25 @@ def give_way(directories: Iterable[str]) -> None:
         for entry in entries:
             top = entry[:-3] if entry.endswith(".py") else entry
             if top in preloaded and not _is_loaded_from(top, own):
+                is_library |= is_module(directory, entry) and library_directory(top) is not None
                 unload(top)
+    return is_library
+
+
+def is_module(directory: str, entry: str) -> bool:
+    """Returns `True` if the entry of a directory is a Python file or a regular package."""
+    return entry.endswith(".py") or os.path.isfile(os.path.join(directory, entry, "__init__.py"))
+
+
+def library_directory(top: str) -> Optional[str]:
+    """Returns the entry of the import path from which a module was loaded, or `None` for the standard library."""
+    spec = getattr(sys.modules.get(top), "__spec__", None)
+    if spec is None or not spec.has_location:
+        return None
+    directory: str = os.path.dirname(spec.origin)
+    if spec.submodule_search_locations:
+        directory = os.path.dirname(directory)
+    return None if directory == os.path.dirname(os.__file__) or directory.endswith("/lib-dynload") else directory
 
 
 def unload(top: str) -> None:

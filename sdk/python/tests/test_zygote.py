@@ -26,10 +26,10 @@ def number(reports):
 class Zygote:
     """Warm interpreter, with the test in the role of the node."""
 
-    def __init__(self, inherited=()):
+    def __init__(self, inherited=(), options=""):
         self.channel, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         self.channel.settimeout(TIMEOUT)
-        self.process = host.start("zygote --report-memory", theirs, inherited)
+        self.process = host.start(options + " zygote --report-memory", theirs, inherited)
         theirs.close()
         self.first_memory = self.next_memory()
 
@@ -357,6 +357,19 @@ class Runs(unittest.TestCase):
             zygote.run(self.request("loads", text, module=module))
         self.assertGreater(zygote.next_memory(), zygote.first_memory)
         self.assertEqual(zygote.run(self.request("loads", text, module="sys"))[0]["result"], ["fileinput"])
+
+    def test_preloaded_libraries_use_the_packs_copy_of_another(self):
+        self.write("base/authorities.py", "BUNDLE = 'public'")
+        base = os.path.dirname(self.write("base/web_client.py", "from authorities import BUNDLE"))
+        zygote = Zygote(options="--base-packages=" + base)
+        self.addCleanup(zygote.close)
+        text = "import web_client\nclass A:\n def __init__(self, **_): pass\n def run(self): return web_client.BUNDLE\n"
+        request = self.request("calls", text)
+        for _ in range(2):
+            self.assertEqual(zygote.run(request)[0]["result"], "public")
+        zygote.next_memory()
+        self.write("actions/lib/authorities.py", "BUNDLE = 'own'")
+        self.assertEqual(zygote.run(request)[0]["result"], "own")
 
     def test_a_lost_one_is_told_though_older_runs_go_on(self):
         """The loss of a successor is reported to the node, even if forks of an older one still run."""
