@@ -66,6 +66,18 @@ fn damage_design_and_ignorance_are_told_apart() {
 }
 
 #[test]
+fn a_cold_start_names_the_missing_machine_and_the_waiting_brokers() {
+    let answer = cluster("Abc/ABC");
+    assert!(answer.summary.contains("Nothing responds on a. "), "{}", answer.summary);
+    let advice = answer.components[1].advice.as_deref().unwrap();
+    assert!(advice.contains("on a, b, c,") && advice.contains("force_boot"), "{advice}");
+
+    let answer = cluster("abc/ABc");
+    assert_eq!(answer.summary, "The cluster can't lose another machine.");
+    assert!(!answer.components[1].advice.as_deref().unwrap().contains("force_boot"));
+}
+
+#[test]
 fn only_lasting_changes_raise_events() {
     // One assessment a minute. `!` marks those that raise an event.
     for (case, history) in [

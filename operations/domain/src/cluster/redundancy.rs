@@ -1,5 +1,7 @@
 //! Decides whether the cluster can lose another machine. Commands, pages, metrics and messages only show the result.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use model::cluster::members::{Caveat, Member, MemberFault, MemberSet};
 use model::cluster::redundancy::{ClusterComponent, ComponentRedundancy, MemberHealth, Redundancy, RedundancyState};
 
@@ -31,7 +33,7 @@ impl Service {
     const fn program(self) -> &'static str {
         match self {
             Self::Nodes => "Squall",
-            Self::Postgres => "PostgreSQL (or its Patroni)",
+            Self::Postgres => "Patroni (or PostgreSQL itself, if you don't use Patroni)",
             Self::Etcd => "etcd",
             _ => self.names().1,
         }
@@ -65,6 +67,7 @@ impl Weakness {
 
 /// Decides whether any one machine may fail. A single node has nothing to observe.
 pub fn assess(observed: Vec<(Service, MemberSet)>) -> Redundancy {
+    let silent = silent_hosts(&observed).join(", ");
     let components = Vec::from_iter(observed.into_iter().map(|(service, set)| assess_component(service, set)));
     let state = components.iter().map(|component| component.state).max();
     let summary = match state {
@@ -74,16 +77,34 @@ pub fn assess(observed: Vec<(Service, MemberSet)>) -> Redundancy {
         Some(RedundancyState::Absent) => "The cluster isn't set up to survive the loss of a machine.",
         Some(RedundancyState::Lost) => "The cluster can't lose another machine.",
     };
-    Redundancy { state: state.unwrap_or(RedundancyState::Absent), summary: summary.to_owned(), components }
+    let summary = match silent.is_empty() {
+        true => summary.to_owned(),
+        false => format!("{summary} Nothing responds on {silent}. If a machine is down, boot or replace it first."),
+    };
+    Redundancy { state: state.unwrap_or(RedundancyState::Absent), summary, components }
+}
+
+fn is_unavailable(member: &Member) -> bool {
+    matches!(member.fault, Some(MemberFault::Unavailable(_)))
+}
+
+/// Returns the hosts that have several members, none of which responds.
+fn silent_hosts(observed: &[(Service, MemberSet)]) -> Vec<&str> {
+    let mut by_host = BTreeMap::<&str, Vec<&Member>>::new();
+    for member in observed.iter().flat_map(|(_, set)| &set.members) {
+        by_host.entry(&member.host).or_default().push(member);
+    }
+    by_host.retain(|_, members| members.len() > 1 && members.iter().copied().all(is_unavailable));
+    by_host.into_keys().collect()
 }
 
 fn assess_component(service: Service, mut set: MemberSet) -> ComponentRedundancy {
     set.members.sort_by(|a, b| a.name.cmp(&b.name));
-    let (mut sentences, mut steps) = (Vec::new(), Vec::new());
+    let (mut sentences, mut steps) = (Vec::new(), Vec::from_iter(restart(service, &set)));
     for member in &set.members {
         if let Some(fault) = &member.fault {
             sentences.push(format!("{} {fault}.", member.name));
-            steps.push(repair(service, member, fault));
+            steps.extend(repair(service, member, fault));
         }
     }
     let healthy = Vec::from_iter(set.members.iter().filter(|member| member.fault.is_none()));
@@ -172,16 +193,33 @@ fn explain(service: Service, caveat: &Caveat) -> Weakness {
     }
 }
 
-fn repair(service: Service, Member { host, .. }: &Member, fault: &MemberFault) -> String {
+/// Returns one step for all members that are unavailable.
+fn restart(service: Service, set: &MemberSet) -> Option<String> {
+    let down = Vec::from_iter(set.members.iter().filter(|member| is_unavailable(member)));
+    let hosts = Vec::from_iter(BTreeSet::from_iter(down.iter().map(|member| member.host.as_str()))).join(", ");
+    match down.len() {
+        0 => None,
+        all @ 2.. if service == Service::RabbitMq && all == set.members.len() => Some(format!(
+            "Work continues without brokers, but more slowly. Start RabbitMQ on {hosts}, unless it is already starting: \
+             after an outage of all brokers, they wait for each other. If a machine won't be back soon, stop one waiting \
+             broker, run `rabbitmqctl force_boot` on its host, and start it again."
+        )),
+        _ => Some(format!(
+            "Start {} on {hosts}, or check its log. If the machine is gone, replace it.",
+            service.program()
+        )),
+    }
+}
+
+/// Returns the step for a member that responds.
+fn repair(service: Service, Member { host, .. }: &Member, fault: &MemberFault) -> Option<String> {
     let program = service.program();
-    match fault {
-        MemberFault::Unavailable(_) => {
-            format!("Start {program} on {host}, or check its log. If the machine is gone, replace it.")
-        }
+    Some(match fault {
+        MemberFault::Unavailable(_) => return None,
         MemberFault::NotReplicating | MemberFault::Behind => {
             format!("Check the log of {program} on {host}. If it can't catch up, rebuild it from the primary.")
         }
         MemberFault::Separate => format!("Check the network of {host}, and join its {program} to the cluster again."),
         MemberFault::Unmanaged => format!("Start Patroni on {host}."),
-    }
+    })
 }
