@@ -8,7 +8,7 @@ mod policies;
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bus::{Bus, Event, SubscriptionItem, Topic};
 use model::resource::to_object;
@@ -30,6 +30,8 @@ use cache::Cache;
 /// Maximum time until a change takes effect whose event was lost: the node that wrote it may have crashed before it
 /// published the event, or may not know that the write succeeded.
 const REFRESH: Duration = Duration::from_secs(60);
+/// Time for which settings are read from the store after lost events. A bus reports them more often during an outage.
+const UNCACHED_AFTER_LOSS: Duration = Duration::from_secs(25);
 /// Collections that a refresh keeps while they are known to be unchanged. Otherwise an occasional event would pay for
 /// reading and compiling all rules of its trigger. Other entries are cheap to read again, and dropping them frees memory.
 const KEPT_WHILE_UNCHANGED: [&str; 3] = [Rule::COLLECTION.name, Trigger::COLLECTION.name, TriggerType::COLLECTION.name];
@@ -92,6 +94,7 @@ pub struct Catalog {
     caches: Caches,
     /// The [`Store::change_count`] of collections at the last refresh.
     change_counts: Mutex<HashMap<&'static str, u64>>,
+    events_lost_at: Mutex<Option<Instant>>,
     pub(crate) datastore_usage: DatastoreUsage,
 }
 
@@ -167,6 +170,7 @@ impl Catalog {
             store,
             caches: Caches::default(),
             change_counts: Mutex::default(),
+            events_lost_at: Mutex::default(),
             datastore_usage: DatastoreUsage::default(),
         }
     }
@@ -331,8 +335,13 @@ impl Catalog {
     }
 
     pub async fn config(&self, pack: &str) -> Result<Option<Arc<Config>>, StoreError> {
-        let found = self.caches.configs.get(pack, async { Ok(Some(self.one("pack", pack).await?)) }).await?;
-        Ok(found.flatten())
+        let cached = self.caches.configs.get(pack, async { Ok(Some(self.one("pack", pack).await?)) }).await?.flatten();
+        let may_be_stale = self.events_lost_at.lock().is_some_and(|lost| lost.elapsed() < UNCACHED_AFTER_LOSS);
+        // A run with former settings could change the wrong hosts.
+        if may_be_stale && (cached.is_some() || self.config_schema(pack).await?.is_some()) {
+            return Box::pin(self.one("pack", pack)).await;
+        }
+        Ok(cached)
     }
 
     pub async fn config_schema(&self, pack: &str) -> Result<Option<Arc<ConfigSchema>>, StoreError> {
@@ -402,7 +411,10 @@ impl Catalog {
                 _ = refresh.tick() => None,
                 received = changes.next() => match received {
                     None => return,
-                    Some(SubscriptionItem::Lost(_)) => None,
+                    Some(SubscriptionItem::Lost(_)) => {
+                        *self.events_lost_at.lock() = Some(Instant::now());
+                        None
+                    }
                     Some(SubscriptionItem::Event(event)) => Some(event),
                 },
             };
@@ -436,6 +448,22 @@ mod tests {
             catalog.forget::<Trigger>();
             assert_eq!(catalog.webhook("hook").await.unwrap().map(|triggers| triggers.len()), expected, "{url}");
         }
+    }
+
+    #[tokio::test]
+    async fn settings_are_current_while_events_are_lost() {
+        let store = Arc::new(SqliteStore::temporary().await.unwrap());
+        let (catalog, bus) = (Catalog::new(store.clone()), LocalBus::default());
+        let mut following = std::pin::pin!(catalog.follow(&bus, CancellationToken::new()));
+        assert!(futures::FutureExt::now_or_never(&mut following).is_none());
+        bus.fanout().report_lost(Topic::Content, 1);
+        assert!(futures::FutureExt::now_or_never(&mut following).is_none());
+        let mut config = Config { id: Id::of_content(b"p"), pack: "p".to_owned(), values: Object::new() };
+        store.insert(&config).await.unwrap();
+        assert!(catalog.config("p").await.unwrap().unwrap().values.is_empty());
+        config.values.insert("target".to_owned(), "production".into());
+        store.update(Versioned { rev: 1, doc: config }).await.unwrap();
+        assert_eq!(catalog.config("p").await.unwrap().unwrap().values["target"], "production");
     }
 
     #[tokio::test]
