@@ -169,7 +169,14 @@ impl Client {
             ClientError::ConnectionLost(_) => "lost the connection to",
         };
         let cause = error.root_cause().unwrap_or(&error);
-        let hint = if error.is_connect() { format!("\nIs it running there? {hint}") } else { String::new() };
+        let hint = match error.is_connect() {
+            // The TLS library's error arrives as an I/O error, of which only the text tells the cause.
+            true if cause.to_string().contains("UnknownIssuer") => {
+                "\nPass the certificate of its authority with --cacert FILE.".to_owned()
+            }
+            true => format!("\nIs it running there? {hint}"),
+            false => String::new(),
+        };
         Error::Unreachable(format!("{what} the {name} service at {url}: {cause}{hint}"))
     }
 
