@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use model::execution::TriggeredBy;
-use model::{Execution, Id};
+use model::{Execution, GarbageClock, Id};
 use serde_json::json;
 use store::{Batch, Condition, Order, Query, SqliteOptions, SqliteStore, Store, StoreExt};
 use tokio::task::JoinSet;
@@ -118,6 +118,9 @@ pub async fn copy_executions(
     let originals = Query::filter(Condition::Absent("parent")).order(Order::Asc("start_timestamp"));
     let originals = store.find_all::<Execution>(&originals).await?;
     let begin = originals.first().context("an execution")?.doc.start_timestamp;
+    // A store is searched once for secrets in clear, shortly after its first start, and so before it has a long history.
+    store.remove::<GarbageClock>(GarbageClock::singleton_id()).await?;
+    store.insert(&GarbageClock { has_protected: true, ..GarbageClock::new(begin) }).await?;
     let mut ids = Vec::with_capacity(count);
     let mut batch = Batch::new();
     for (number, original) in originals.iter().cycle().take(count).enumerate() {
