@@ -251,7 +251,7 @@ def figures(row: Row) -> list[str]:
     pattern = re.escape(row.pattern).replace(r"\*", ".*?").replace(r"\#", r"([+-]?\d+(?:\.\d+)?)")
     found = re.search("^" + pattern, (RESULTS / f"{row.part}.txt").read_text(), re.MULTILINE)
     numbers = map(float, found.groups()) if found else []
-    return [f"{number:,.0f}" if abs(number) >= 10 else f"{number:.2g}" for number in numbers]
+    return [f"{number:,.0f}" if abs(number) >= 9.95 else f"{number:#.2g}" for number in numbers]
 
 
 def block(name: str) -> str:
