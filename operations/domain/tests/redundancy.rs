@@ -71,6 +71,8 @@ fn a_cold_start_names_the_missing_machine_and_the_waiting_brokers() {
     assert!(answer.summary.contains("Nothing responds on a. "), "{}", answer.summary);
     let advice = answer.components[1].advice.as_deref().unwrap();
     assert!(advice.contains("on a, b, c,") && advice.contains("force_boot"), "{advice}");
+    // A node that is cut off from running brokers observes the same.
+    assert!(advice.contains("check this node's network"), "{advice}");
 
     let answer = cluster("abc/ABc");
     assert_eq!(answer.summary, "The cluster can't lose another machine.");
