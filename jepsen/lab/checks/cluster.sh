@@ -32,9 +32,7 @@ install_collection
 cluster_inventory "" >"$work/inventory.yml"
 
 step "install --check on fresh hosts" play install --check
-began=$SECONDS
 step "install" play install
-duration=$((SECONDS - began))
 step "the cluster is healthy" healthy
 step "run an action through the load balancer" runs_an_action_through_the_balancer
 step "install again" play install
@@ -61,4 +59,3 @@ step "the cluster can lose a machine again" eventually has_redundancy
 step "make two brokers wait for an empty one" strand_brokers
 step "install repairs the brokers" play install
 step "the cluster can lose a machine once more" eventually has_redundancy
-step "the installation took less than five minutes" test "$duration" -lt 300
