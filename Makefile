@@ -147,7 +147,9 @@ test-kubernetes: ## Run the pods of the Helm chart in a Kubernetes cluster on th
 test-hosts: $(if $(DIST_OUT),,dist) ## Run the playbooks on hosts booted on this machine (as root; CHECKS="failover recover")
 	@scripts/deps.sh hosts
 	@scripts/lint-ansible.sh
-	@set -e; for check in $(CHECKS); do echo "== $$check"; jepsen/lab/checks/$$check.sh; done
+	@failed=; for check in $(CHECKS); do echo "== $$check"; jepsen/lab/checks/$$check.sh || failed="$$failed $$check"; \
+		[ -z "$$failed" ] || [ -z "$$LAB_KEEP" ] || break; done; \
+		[ -z "$$failed" ] || { echo "Failed checks:$$failed" >&2; exit 1; }
 
 differential: ## Compare with the Python libraries on random cases (KIND=pattern SEED=7 CASES=100000)
 	$(CARGO) run --locked -p differential -- $(KIND) $(if $(SEED),--seed $(SEED)) --cases $(CASES)
