@@ -202,8 +202,8 @@ fn restart(service: Service, set: &MemberSet) -> Option<String> {
         all @ 2.. if service == Service::RabbitMq && all == set.members.len() => Some(format!(
             "Work continues without brokers, but more slowly. Start RabbitMQ on {hosts}, unless it is already starting: \
              after an outage of all brokers, they wait for each other. If a machine won't be back soon, stop one waiting \
-             broker, run `rabbitmqctl force_boot` on its host, and start it again. If the brokers are running, check this \
-             node's network and login instead."
+             broker, run `rabbitmqctl force_boot` on its host, and start it again. If the brokers are running, check \
+             this node's network and login instead."
         )),
         _ => Some(format!(
             "Start {} on {hosts}, or check its log. If the machine is gone, replace it.",
