@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use api::workflows::{WorkflowFault, WorkflowFaultKind};
 use domain::executions::run::workflows::WorkflowService as _;
-use domain::executions::{self, Call};
+use domain::executions::wait::{hold, inquiry};
+use domain::executions::{self, Call, Change, Control};
 use domain::{ExecutionObserver, Parts, Rbac, Services, Settings};
 use model::{
     Action, Claim, Execution, Id, Object, Policy, RunnerInfo, Status, SystemClock, Timestamp, TriggerInstance,
@@ -67,6 +68,11 @@ impl Bench {
             Ok(above.is_some())
         };
         let requested = executions::update(&self.services, requested.id, join).await.unwrap();
+        self.claim(requested.id).await
+    }
+
+    async fn claim(&self, id: Id) -> Arc<Versioned<Execution>> {
+        let requested = self.services.store.read::<Execution>(id).await.unwrap().unwrap();
         let claim = Claim { node: "n1".to_owned(), session: 1 };
         let info = RunnerInfo { hostname: "n1".to_owned(), pid: 1 };
         executions::claim(&self.services, &requested, claim, info).await.unwrap()
@@ -206,6 +212,36 @@ async fn a_canceled_workflow_takes_those_above_it_along() {
     }
     cancel(&bench.services, below.id, "ana").await.unwrap();
     assert_eq!(bench.read(root).await.unwrap().status, Status::Canceling);
+}
+
+#[tokio::test]
+async fn a_cancellation_that_overtakes_the_engine_skips_no_workflow() {
+    for is_inquiry in [true, false] {
+        let bench = Bench::new().await;
+        let (host, root) = (bench.host(), bench.running(None).await.id);
+        let (outer, inner, task) = (id("outer"), id("inner"), id("task"));
+        for order in [order(root, "outer", "p.flow"), order(outer, "inner", "p.flow"), order(inner, "task", "p.plain")]
+        {
+            assert_eq!(host.launch(id("w"), &order).await, Ok(LaunchOutcome::Requested));
+            if order.id != task {
+                bench.claim(order.id).await;
+            }
+        }
+        if is_inquiry {
+            let asking = bench.claim(task).await;
+            cancel(&bench.services, root, "ana").await.unwrap();
+            inquiry::mark_pending(&bench.services, &asking, json!({})).await.unwrap();
+        } else {
+            executions::control(&bench.services, Control::by_system("ana", root, Change::Pause)).await.unwrap();
+            cancel(&bench.services, root, "ana").await.unwrap();
+            hold::review(&bench.services, &bench.read(task).await.unwrap()).await.unwrap();
+        }
+        assert_eq!(bench.read(task).await.unwrap().status, Status::Canceled);
+        for workflow in [outer, inner] {
+            let workflow = bench.read(workflow).await.unwrap();
+            assert_eq!((workflow.status, workflow.context.cancelled_by.as_deref()), (Status::Canceling, Some("ana")));
+        }
+    }
 }
 
 /// Values from other sources in rendered parameters of a chain are not templates.

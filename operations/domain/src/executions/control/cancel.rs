@@ -6,6 +6,7 @@ use bus::Event;
 use model::execution::CancelMode;
 use model::{Execution, Id, ResultValue, Status, Versioned};
 use serde_json::json;
+use store::StoreExt;
 
 use super::{ControlOutcome, steering};
 use crate::executions::StoredExecution;
@@ -54,6 +55,20 @@ pub(crate) async fn root_of(services: &Services, execution: &Execution) -> Resul
 /// the execution as part of a cleanup.
 pub(crate) async fn is_below_stopped_workflow(services: &Services, execution: &Execution) -> Result<bool> {
     Ok(controlling_ancestors(services, execution).await?.iter().any(Ancestor::is_stopped))
+}
+
+/// Cancels the workflows between a task and the stopped workflow above it. Must precede the cancellation of a task that
+/// the engine hasn't reached yet: these workflows would otherwise end as if only their task had been canceled, and
+/// their teams wouldn't be alerted.
+pub(crate) async fn cancel_workflows_between(services: &Services, task: &Execution) -> Result<()> {
+    let above = controlling_ancestors(services, task).await?;
+    let Some(stopped) = above.iter().position(Ancestor::is_stopped) else { return Ok(()) };
+    for workflow in above[..stopped].iter().rev() {
+        if let Some(workflow) = services.store.read::<Execution>(workflow.id).await?.map(Box::new) {
+            cancel_task(services, None, &workflow, CancelMode::Graceful).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Cancels a task for its workflow, which may have been deleted. If the task is a workflow too, the caller passes the request

@@ -85,7 +85,7 @@ pub async fn decide(services: &Services, execution: &Execution, decision: Decisi
     }
     // A cancellation reaches nested workflows one by one, so it may still be on its way.
     if is_below_stopped_workflow(services, execution).await? {
-        inquiry::complete(services, execution, Status::Canceled, None).await?;
+        inquiry::withdraw(services, execution).await?;
         return Err(DomainError::Superseded(format!("the workflow of {} was canceled", execution.id)));
     }
     let result = view::result(services, execution).await?;

@@ -9,7 +9,7 @@ use bus::Queue;
 use model::{Execution, Id, Resource, Status, Timestamp, Versioned};
 use store::Query;
 
-use crate::executions::control::cancel::mark_canceled;
+use crate::executions::control::cancel::{cancel_workflows_between, mark_canceled};
 use crate::executions::record::ancestors::{Ancestor, ancestors, controlling_ancestors};
 use crate::executions::record::update::{advance, update};
 use crate::executions::run::rule_keys::canceling_rule;
@@ -99,6 +99,7 @@ pub async fn review(services: &Services, task: &Execution) -> Result<StoredExecu
 
 /// Cancels a task, unless it has changed: it may be running by now, and then it may finish.
 async fn cancel(services: &Services, task: &Versioned<Execution>) -> Result<()> {
+    Box::pin(cancel_workflows_between(services, task)).await?;
     let user = task.user().unwrap_or(&services.settings.system_user);
     mark_canceled(services, task.id, Some(task.rev), user).await.map(drop)
 }

@@ -10,7 +10,7 @@ use store::{Condition, Query, StoreExt};
 use super::approval;
 use super::approval_events::{remind, reminder_times};
 use crate::executions::StoredExecution;
-use crate::executions::control::cancel::{is_below_stopped_workflow, root_of};
+use crate::executions::control::cancel::{cancel_workflows_between, is_below_stopped_workflow, root_of};
 use crate::executions::record::secrets::store_texts;
 use crate::executions::record::update::{advance, require_attempt, set_result, update};
 use crate::executions::run::completion_triggers::reports_failure;
@@ -193,7 +193,7 @@ pub async fn check(services: &Services, inquiry: StoredExecution) -> Result<Stor
     }
     // A cancellation passes over tasks that are running, as this one was until now.
     if is_below_stopped_workflow(services, &inquiry).await? {
-        return complete(services, &inquiry, Status::Canceled, None).await;
+        return withdraw(services, &inquiry).await;
     }
     let mut next = inquiry.expires_at;
     for (number, at) in (1..).zip(reminders) {
@@ -263,6 +263,12 @@ pub(crate) async fn store_response(
         tracing::warn!(inquiry = %inquiry.id, %error, "can't record the respondent in the workflow");
     }
     Ok(answered)
+}
+
+/// Cancels a waiting inquiry below a workflow that has stopped.
+pub(super) async fn withdraw(services: &Services, inquiry: &Execution) -> Result<StoredExecution> {
+    Box::pin(cancel_workflows_between(services, inquiry)).await?;
+    complete(services, inquiry, Status::Canceled, None).await
 }
 
 /// Ends a waiting inquiry: with a response, or because it has expired or its workflow no longer needs it. `answer` is
