@@ -161,6 +161,22 @@ async fn cancellation_by_the_caller_alerts_the_owner_and_notifies_the_caller() -
 }
 
 #[tokio::test]
+async fn owner_is_alerted_of_a_cancellation_whoever_has_started_the_caller() -> Result<()> {
+    let teams = with_offer().await?;
+    let Teams { admin, ana, zoe, .. } = &teams;
+    let (trigger, action) = (json!({"type": "core.st2.execution.failed"}), json!({"ref": "core.noop"}));
+    let rule = json!({"pack": "db", "name": "alert", "enabled": true, "trigger": trigger, "action": action});
+    create(admin, "/rules", rule).await?;
+    let outer = admin.run("zebra.run", json!({})).await?;
+    first_id(ana, "/inquiries").await;
+    expect(zoe, 200, &format!("DELETE /executions/{outer}"), Value::Null).await?;
+    let alert = first_id(ana, "/triggerinstances?trigger=core.st2.execution.failed").await;
+    let cause = &ana.get(&format!("/v1/triggerinstances/{alert}")).await?["payload"]["cause"];
+    assert_eq!(cause, "Canceled by the calling team zebra after it had started");
+    Ok(())
+}
+
+#[tokio::test]
 async fn pause_of_the_owner_outlasts_that_of_the_caller() -> Result<()> {
     let teams = with_offer().await?;
     let Teams { ana, zoe, node, .. } = &teams;

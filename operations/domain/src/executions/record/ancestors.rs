@@ -25,6 +25,7 @@ pub(crate) struct Ancestor {
 #[derive(Debug, Clone, Default, Deserialize)]
 struct AncestorContext {
     acting_team: Option<String>,
+    cancelled_by: Option<String>,
     #[serde(default)]
     orquesta: AncestorTask,
 }
@@ -37,7 +38,11 @@ struct AncestorTask {
 impl From<&Execution> for Ancestor {
     fn from(execution: &Execution) -> Self {
         let orquesta = AncestorTask { cleanup: execution.is_cleanup_task().then_some(IgnoredAny) };
-        let context = AncestorContext { acting_team: execution.context.server.acting_team.get().cloned(), orquesta };
+        let context = AncestorContext {
+            acting_team: execution.context.server.acting_team.get().cloned(),
+            cancelled_by: execution.context.cancelled_by.get().cloned(),
+            orquesta,
+        };
         let Execution { id, status, parent, pause, cancel_mode, .. } = *execution;
         Self { id, status, action: execution.action.clone(), parent, pause, cancel_mode, context }
     }
@@ -62,6 +67,10 @@ impl Ancestor {
 
     pub fn team(&self) -> Option<&str> {
         self.context.acting_team.as_deref()
+    }
+
+    pub fn canceled_by(&self) -> Option<&str> {
+        self.context.cancelled_by.as_deref().filter(|_| self.is_stopped())
     }
 
     const fn is_cleanup_task(&self) -> bool {

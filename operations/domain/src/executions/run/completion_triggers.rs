@@ -11,6 +11,7 @@ use crate::access::rights::limited;
 use crate::datastore::DatastoreCaller;
 use crate::executions::control::cancel::root_of;
 use crate::executions::control::steering::{is_granted, require_steer};
+use crate::executions::record::ancestors::{Ancestor, controlling_ancestors};
 use crate::executions::show::failure::{Failure, MAX_CAUSE_CHARS};
 use crate::executions::show::view;
 use crate::executions::wait::approval;
@@ -136,7 +137,12 @@ pub(crate) async fn failure_trigger(services: &Services, execution: &Execution) 
 
 /// Returns `true` if another team has canceled a team's run, which may have left a change half done.
 async fn was_interrupted_by_caller(services: &Services, run: &Execution) -> Result<bool> {
-    match run.context.cancelled_by.as_deref().filter(|_| run.attempt > 0 && run.is_called_by_other_team()) {
+    if run.attempt == 0 || !run.is_called_by_other_team() {
+        return Ok(false);
+    }
+    // A workflow cancels its tasks in the name of their requester, so only the outermost one knows who has asked.
+    let above = controlling_ancestors(services, run).await?;
+    match above.iter().rev().find_map(Ancestor::canceled_by).or(run.context.cancelled_by.as_deref()) {
         Some(user) => Ok(!is_granted(require_steer(services, user, run).await)?),
         None => Ok(false),
     }
