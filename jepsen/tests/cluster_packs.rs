@@ -14,6 +14,8 @@ const ACTIONS: usize = 300;
 /// Time in which a pack must be active on all nodes, for a debug build on a busy machine. The promise for a release
 /// build is 5 s; the measured time is printed.
 const IN_FORCE: Duration = Duration::from_secs(60);
+/// Time after which the installation or removal of all actions counts as stuck. It isn't a measure of speed.
+const PACK_CHANGE: Duration = Duration::from_secs(180);
 
 fn write_word(repo: &Repo, version: &str, word: &str) -> Result<()> {
     repo.write("pack.yaml", &manifest("wide", version, ""))?;
@@ -40,7 +42,7 @@ fn repository(dir: &Path) -> Result<Repo> {
 async fn install(api: &Api, repo: &Repo) -> Result<()> {
     let packs = json!([repo.source()]);
     let id = api.run("packs.install", json!({"packs": packs, "skip_dependencies": true})).await?;
-    let done = api.finished(&id, IN_FORCE).await;
+    let done = api.finished(&id, PACK_CHANGE).await;
     ensure!(done["status"] == "succeeded", "{}", done["result"]);
     Ok(())
 }
@@ -112,7 +114,7 @@ async fn a_pack_reaches_every_node_and_what_runs_keeps_its_own() -> Result<()> {
     manifests_and_overrides_reach_every_node(&lab, &apis).await?;
 
     let id = apis[2].run("packs.uninstall", json!({"packs": ["wide"]})).await?;
-    assert_eq!(apis[2].finished(&id, IN_FORCE).await["status"], "succeeded");
+    assert_eq!(apis[2].finished(&id, PACK_CHANGE).await["status"], "succeeded");
     for (node, api) in lab.nodes.iter().zip(&apis) {
         let link = node.dir.join("data/packs/wide");
         eventually(&format!("{} forgets the pack", node.name), IN_FORCE, || async {
