@@ -112,7 +112,7 @@ fn with_results(page: &str, runs: &[Run]) -> Result<String> {
     Ok(format!("{before}{HEADING}\n{}", page_section(runs)))
 }
 
-/// Returns the totals of the latest build, and the open violations and recovery times of all runs.
+/// Returns the totals and recovery times of the latest build, and the open violations of all runs.
 fn page_section(runs: &[Run]) -> String {
     let Some(last) = runs.last() else {
         return NO_RUNS.to_owned();
@@ -121,11 +121,11 @@ fn page_section(runs: &[Run]) -> String {
     let latest = totals(runs.iter().filter(|run| run.commit == last.commit));
     format!(
         "Release build, on {}.\n\n{TOTALS_HEADER}{}\nOpen violations in all recorded runs: {}.\n\n\
-         ### Recovery times of all recorded runs\n\n{}",
+         ### Recovery times\n\n{}",
         last.hardware,
         row("of the latest tested build", &latest),
         all.violations(),
-        all.times_table()
+        latest.times_table()
     )
 }
 
@@ -178,6 +178,15 @@ mod tests {
         assert!(page.starts_with("# Page\n\n### Totals\n\nRelease build, on 2 cores."), "{page}");
         assert!(page.contains("| of the latest tested build | 3.0 | 4 | 0 | 0 | 0 |\n"), "{page}");
         assert!(!page.contains("stale"), "{page}");
+    }
+
+    #[test]
+    fn earlier_builds_add_no_recovery_times_to_the_page() {
+        let mut runs = parse(&fs::read_to_string(RESULTS).unwrap()).unwrap();
+        assert!(totals(runs.iter()).times_table().contains("| `kill` |"));
+        runs.push(run("later"));
+        let section = page_section(&runs);
+        assert!(!section.contains("| `kill` |"), "{section}");
     }
 
     #[test]
