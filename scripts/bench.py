@@ -191,6 +191,7 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         Row("Five commands on 200 hosts behind a jump host", "fleet",
             "fleet of 200 hosts, Squall: # s*\nfleet of 200 hosts, ssh: # s*\n*\nfleet of 200 hosts, Ansible: # s",
             "{} s | {} s with `ssh`, {} s with Ansible"),
+        replace(IDLE, label="Memory of an idle node, as `top` shows it", cells="{} MB | –"),
     ]),
 }
 ROWS = [row for _, rows in TABLES.values() for row in rows]
