@@ -42,6 +42,8 @@ fn target_directory() -> Result<PathBuf> {
         return Path::new(&binaries).parent().map(Path::to_owned).context("SQUALL_TEST_BIN_DIR has no parent");
     }
     let program = std::env::current_exe()?;
-    let target = program.ancestors().find(|folder| folder.join("CACHEDIR.TAG").is_file());
+    // Cargo doesn't mark a target directory that a script has created, but it always locks the directory of a profile.
+    let profile = program.ancestors().find(|folder| folder.join(".cargo-lock").is_file());
+    let target = profile.and_then(Path::parent);
     target.map(Path::to_owned).with_context(|| format!("{} isn't in a target directory", program.display()))
 }
