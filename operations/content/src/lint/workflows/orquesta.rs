@@ -62,9 +62,8 @@ fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut 
         }
         check_task(&written["tasks"][name], task, &place, findings);
         if graph.node_of(name).is_some_and(|id| graph.get(id).section.is_none()) {
-            code::each_template(&written["tasks"][name], &place, &mut |text: &str, place: &Place| {
-                check_outcome(text, place, findings)
-            });
+            let advice = "Name this task, or one that leads to it, in on_failure or finally.";
+            check_outcome(&written["tasks"][name], advice, &place, findings);
         }
         if let Some(action) = &task.action {
             let locals =
@@ -76,6 +75,10 @@ fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut 
                 ..Call::new(action, task.input.clone(), &place, ["action", "input"])
             });
         }
+    }
+    if definition.cleanup.is_empty() {
+        let advice = "The output can use it only if the workflow has on_failure or finally.";
+        check_outcome(&written["output"], advice, &file.at("output"), findings);
     }
     for section in ["input", "vars", "tasks", "output"] {
         let mut visit = |text: &str, place: &Place| check_names(text, definition, place, findings);
@@ -141,13 +144,15 @@ fn check_numbers(task: &Task, place: &Place, findings: &mut Findings) {
     }
 }
 
-/// Reports `outcome()` in a text of a main task.
-fn check_outcome(text: &str, place: &Place, findings: &mut Findings) {
+/// Reports `outcome()` in a part of the definition in which it has no value.
+fn check_outcome(written: &Value, advice: &str, place: &Place, findings: &mut Findings) {
     static CALL: LazyLock<Regex> = LazyLock::new(|| code::pattern(r"[^.[:word:]]outcome\(\)"));
-    if code::tags(text).any(|tag| CALL.is_match(&code::without_strings(tag.as_str()))) {
-        let message = "outcome() has no value here. Name this task, or one that leads to it, in on_failure or finally.";
-        findings.error(Code::InvalidExpression, place.word("outcome"), message);
-    }
+    code::each_template(written, place, &mut |text: &str, place: &Place| {
+        if code::tags(text).any(|tag| CALL.is_match(&code::without_strings(tag.as_str()))) {
+            let message = format!("outcome() has no value here. {advice}");
+            findings.error(Code::InvalidExpression, place.word("outcome"), message);
+        }
+    });
 }
 
 /// Reports misspelled fields of `outcome()`, which would otherwise first show when a cleanup is needed.
