@@ -190,3 +190,22 @@ async fn approval_has_its_details_and_its_rejection_is_no_incident() -> Result<(
     assert_eq!(sent, ["Rejected: ops.flow", "Rejected: ops.job", "Failed: ops.job"]);
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn message_about_an_inquiry_says_how_to_respond() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let bed = Bed::start(NodeOptions::default()).await?;
+    let files = json!({
+        "routes/mail.yaml": route(&smtp, "mail"),
+        "actions/flow.yaml": {"name": "flow", "runner_type": "orquesta", "entry_point": "workflows/flow.yaml"},
+        "actions/workflows/flow.yaml": {"version": 1.0, "tasks": {"ask": {"action": "core.ask"}}},
+    });
+    set_files(&bed, files).await?;
+    bed.api.run("ops.flow", json!({})).await?;
+    let find = || async { Some(bed.api.get("/v1/inquiries").await.ok()?[0]["id"].as_str()?.to_owned()) };
+    let id = eventually("an inquiry", TIMEOUT, find).await;
+    let mail = smtp.wait_for("Response needed: ops.flow").await;
+    assert!(mail.text.contains(&format!("/inquiries/{id}")), "{mail:?}");
+    assert!(mail.text.contains(&format!("st2 inquiry respond {id}")), "{mail:?}");
+    Ok(())
+}

@@ -43,7 +43,7 @@ pub(crate) async fn on_request(services: &Services, instance: &TriggerInstance) 
     for job in jobs {
         let mut message = match &approval {
             Some(approval) => approval_message(&job, approval),
-            None => inquiry_message(&job, services.settings.execution_url(id)),
+            None => inquiry_message(&job, id, services.settings.inquiry_url(id)),
         };
         message.facts.extend(facts([("Requested by", waiting.user().map(str::to_owned))]));
         message.incident = Some(id.to_string());
@@ -95,9 +95,10 @@ fn approval_message(job: &Job, approval: &ApprovalRequest) -> Notification {
     message
 }
 
-fn inquiry_message(job: &Job, link: String) -> Notification {
+fn inquiry_message(job: &Job, inquiry: Id, link: String) -> Notification {
     let text = format!("{} is waiting for someone to respond to an inquiry.", job.action);
     let mut message = Notification::new(NotificationKind::Approval, format!("Response needed: {}", job.action), text);
     (message.link, message.facts) = (Some(link), job_facts(job));
+    message.facts.extend(facts([("To respond", Some(format!("st2 inquiry respond {inquiry}")))]));
     message
 }

@@ -101,4 +101,9 @@ impl Settings {
     pub fn execution_url(&self, execution: model::Id) -> String {
         format!("{}/#/history/{execution}/general", self.webui_base_url)
     }
+
+    /// Returns the page on which people respond to an inquiry or decide an approval.
+    pub fn inquiry_url(&self, inquiry: model::Id) -> String {
+        format!("{}/inquiries/{inquiry}", self.webui_base_url)
+    }
 }

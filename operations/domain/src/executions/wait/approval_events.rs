@@ -26,7 +26,7 @@ pub async fn request(services: &Services, approval: &Execution, result: &Value) 
         id: approval.id,
         route: text("route"),
         title: text("title"),
-        web_url: format!("{}/inquiries/{}", services.settings.webui_base_url, approval.id),
+        web_url: services.settings.inquiry_url(approval.id),
         details: text("details"),
         users: texts(result.get("users")),
         roles: texts(result.get("roles")),
