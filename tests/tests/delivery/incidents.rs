@@ -209,3 +209,23 @@ async fn message_about_an_inquiry_says_how_to_respond() -> Result<()> {
     assert!(mail.text.contains(&format!("st2 inquiry respond {id}")), "{mail:?}");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failure_in_a_nested_workflow_has_the_exit_code_and_output() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let bed = Bed::start(NodeOptions::default()).await?;
+    let patch = json!({"action": "core.local", "input": {"cmd": "echo unpacked; echo 'error: no space' >&2; exit 28"}});
+    let hosts = json!({"action": "ops.host", "with": {"items": "<% list(web1, web2) %>", "batch": 1}});
+    let files = json!({
+        "routes/mail.yaml": route(&smtp, "mail"),
+        "actions/fleet.yaml": {"name": "fleet", "runner_type": "orquesta", "entry_point": "workflows/fleet.yaml"},
+        "actions/workflows/fleet.yaml": {"version": 1.0, "tasks": {"hosts": hosts}},
+        "actions/host.yaml": {"name": "host", "runner_type": "orquesta", "entry_point": "workflows/host.yaml"},
+        "actions/workflows/host.yaml": {"version": 1.0, "tasks": {"patch": patch}},
+    });
+    set_files(&bed, files).await?;
+    bed.api.run("ops.fleet", json!({})).await?;
+    let mail = smtp.wait_for("Failed: ops.fleet").await;
+    assert!(mail.text.contains("Exit code: 28") && mail.text.contains("unpacked"), "{mail:?}");
+    Ok(())
+}

@@ -19,14 +19,13 @@ pub(crate) struct OutputTail {
 }
 
 impl OutputTail {
-    /// Reads the output of an action, of its first failed host, or of a workflow's first failed task.
+    /// Reads the output of an action, of its first failed host, or of a workflow's first failed task at any depth.
     pub async fn read(services: &Services, execution: &Execution) -> Result<Self> {
         if execution.result_size > MAX_PARSED_BYTES {
             return Ok(Self::default());
         }
         let result = view::shown_result(services, execution, false).await?.into_value();
-        let task = fault::lasting_errors(&result).next().filter(|_| execution.action_is_workflow);
-        let action = task.map_or(&result, |error| &error["result"]);
+        let action = if execution.action_is_workflow { innermost_failure(&result) } else { &result };
         let host = action.as_object().and_then(|hosts| hosts.values().find(|host| host["failed"] == true));
         let process = host.filter(|_| action.get("stdout").is_none()).unwrap_or(action);
         Ok(Self {
@@ -40,6 +39,14 @@ impl OutputTail {
         let streams = self.streams.iter().filter(|(_, lines)| !cause.contains(lines.as_str()));
         streams.fold(cause.to_owned(), |text, (name, lines)| format!("{text}\n\nLast lines of {name}:\n{lines}"))
     }
+}
+
+/// Follows the first failed task of a workflow's result through nested workflows, and returns the result of its action.
+fn innermost_failure(mut result: &Value) -> &Value {
+    while let Some(error) = fault::lasting_errors(result).next() {
+        result = &error["result"];
+    }
+    result
 }
 
 fn last_lines(stream: &Value) -> String {
