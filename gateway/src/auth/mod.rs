@@ -141,7 +141,9 @@ impl Identity {
 
     /// Returns the user whose newest execution the id `last` names; `None` if it names the newest of all.
     pub fn user_of_last(&self) -> Option<&str> {
-        (self.isolated || self.grants.scope(Permission::ExecutionList).is_some()).then_some(&self.user)
+        let has_only_shares = self.grants.has_shares() && !self.grants.has_more_than_shares();
+        let is_team_member = self.grants.scope(Permission::ExecutionList).is_some();
+        (self.isolated || is_team_member || has_only_shares).then_some(&self.user)
     }
 
     pub fn is_admin(&self) -> bool {

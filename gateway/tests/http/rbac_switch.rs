@@ -160,6 +160,8 @@ async fn share_gives_one_action_and_outlasts_definitions() {
     let start = async |user: &str, action: &str| path_of("/v1/executions", &run(&server, user, action).await.json());
     let own = start("ana", "acme.shared").await;
     let (of_admin, other) = (start("st2admin", "acme.shared").await, start("st2admin", "acme.other").await);
+    let last = call(&server, "ana", Method::GET, "/v1/executions/last", None).await;
+    assert_eq!(path_of("/v1/executions", &last.json()), own);
     let forged = call(&server, "ana", Method::PUT, &own, Some(json!({"status": "failed"}))).await;
     assert_eq!((forged.status, run(&server, "ana", "acme.other").await.status), (403, 403));
     for (method, path, status) in [
