@@ -8,6 +8,7 @@ use clap::Arg;
 use crate::args::{argument, duration, flag, option};
 use crate::auth;
 use crate::command::{Command, formats};
+use crate::config;
 use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::output::value;
@@ -100,6 +101,9 @@ async fn login(context: &Context) -> Result<()> {
         auth::forget(&user);
     }
     print_line(&format!("Logged in as {user}"));
+    for name in ["ST2_AUTH_TOKEN", "ST2_API_KEY"].into_iter().filter(|name| config::variable(name).is_some()) {
+        print_line_to_stderr(&format!("warning: {name} overrides this login. To act as {user}, run: unset {name}"));
+    }
     if !keep {
         print_line(&format!(
             "\nNote: the password wasn't stored (--write-password stores it in {} in plaintext), so this login \

@@ -156,3 +156,15 @@ fn a_login_keeps_the_configuration_that_it_ignores() {
     let kept = std::fs::read_to_string(&file).unwrap();
     assert_eq!(kept, "# mine\n[api]\nurl = http://127.0.0.1:1\n[credentials]\nusername = ana\n");
 }
+
+#[test]
+fn a_login_warns_of_a_variable_that_overrides_it() {
+    let home = tempfile::tempdir().unwrap();
+    let server = Server::start(|_, _| Reply::token("t"));
+    for (name, value) in [("ST2_AUTH_TOKEN", "other"), ("ST2_API_KEY", "other"), ("ST2_API_KEY", "")] {
+        let mut command = st2(home.path(), &server.base);
+        let output = command.env(name, value).args(["login", "ana", "-p", "x"]).output().unwrap();
+        let warns = String::from_utf8_lossy(&output.stderr).contains(&format!("unset {name}"));
+        assert_eq!((output.status.success(), warns), (true, !value.is_empty()), "{}", text(&output));
+    }
+}
