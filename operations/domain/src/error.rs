@@ -52,6 +52,11 @@ pub enum Denial {
     )]
     Author { author: String, action: String },
     #[error(
+        "Team \"{team}\" doesn't have required permission \"action_execute\" on action \"{action}\". The action must be \
+         in the team's \"uses\", or be offered by the team that owns it."
+    )]
+    TeamTask { team: String, action: String },
+    #[error(
         "To edit the input of this task, user \"{user}\" needs permission \"{permission}\" on action \"{action}\". \
          Re-run the task unchanged, or re-run the whole workflow."
     )]

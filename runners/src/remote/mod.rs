@@ -131,7 +131,8 @@ async fn check_key_file(run: &Attempt<'_>, login: &Object, parameter: &str) -> R
             || run.services.rbac.teams().await?.of_pack(&run.action.pack).is_some())
     {
         return Err(AttemptError(format!(
-            "A team can't name a key file of the node. Pass the key itself in {parameter}, from a secret key or setting."
+            "A team can't name a key file of the node. The value of {parameter} isn't the text of a private key, so it \
+             counts as a path. Pass the key itself, from a secret setting or from a datastore key that you decrypt."
         )));
     }
     Ok(())

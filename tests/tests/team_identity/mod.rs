@@ -275,7 +275,7 @@ async fn playbook_needs_uses_and_runs_as_the_teams_os_user_without_the_nodes_age
     write(&pack, "actions/play.yaml", "{name: play, runner_type: orquesta, entry_point: workflows/play.yaml}")?;
     admin.post("/v1/packs/register", &json!({"packs": ["db"]})).await?;
     let denied = run(admin, "db.play", json!({})).await?["result"]["errors"][0]["message"].to_string();
-    assert!(denied.contains("core.playbook") && denied.contains("action_execute"), "{denied}");
+    assert!(["core.playbook", "action_execute", "uses"].iter().all(|word| denied.contains(word)), "{denied}");
 
     let mut team = admin.get("/v1/teams/db").await?;
     (team["uses"], team["os_user"]) = (json!(["core.playbook"]), json!("nobody"));

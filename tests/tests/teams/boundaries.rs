@@ -186,6 +186,7 @@ async fn waiting_for_ssh_reads_no_key_file_for_a_team() -> Result<()> {
     install(ana, "db", json!({"wait": {"action": "linux.wait_for_ssh", "input": input}})).await?;
     let ended = ana.finished(&ana.run("db.deploy", json!({})).await?, DEADLINE).await;
     assert!(ended["result"].to_string().contains("can't name a key file"), "{ended}");
+    assert!(ended["result"].to_string().contains("decrypt"), "{ended}");
     Ok(())
 }
 

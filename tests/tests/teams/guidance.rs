@@ -86,7 +86,7 @@ async fn strict_deployments_stop(Teams { ana, admin, .. }: &Teams) -> Result<()>
     let shell = workflow("core.local", &json!({"cmd": "date"}));
     admin.post("/v1/actions", &json!({"name": "list", "runner_type": "noop"})).await?;
     for (path, content, reason) in [
-        (WORKFLOW, shell.clone(), "add the action to the team's `uses`"),
+        (WORKFLOW, shell.clone(), "add the action to the team's `uses`, which also lets its operators"),
         (WORKFLOW, approval("team:db:operators"), "Did you mean \"team:db:operator\"?"),
         (POLICY, policy("team:dbs:maintainer"), "[unknown-role]"),
         (ACTION, action(&json!({"key": "zebra.host"})), "can't read the key"),

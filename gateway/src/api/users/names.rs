@@ -32,7 +32,10 @@ pub(super) async fn require_available(ctx: &RequestContext, name: &str) -> Resul
         return Err(taken(name, reason));
     }
     match find_inheritance(ctx, name).await? {
-        Some(what) => Err(taken(name, &format!("it already has {what}, which a new user would inherit"))),
+        Some(what) => {
+            let advice = "Choose another name, or remove what it has before you add the user";
+            Err(taken(name, &format!("it already has {what}, which a new user would inherit. {advice}")))
+        }
         None => Ok(()),
     }
 }

@@ -35,7 +35,11 @@ impl<'a> TeamLimits<'a> {
         if grants.can_on(Permission::ActionExecute, &Target::action(action)) {
             return Ok(());
         }
-        let place = if self.teams.of_ref(action).is_some() { "its own team's `offers`" } else { "the team's `uses`" };
+        let place = if self.teams.of_ref(action).is_some() {
+            "its own team's `offers`"
+        } else {
+            "the team's `uses`, which also lets its operators run the action directly, with any parameters"
+        };
         self.refuse(&format!("run \"{action}\". An administrator can add the action to {place}"))
     }
 

@@ -182,7 +182,12 @@ pub(crate) async fn require_authors(services: &Services, authors: &[OwnedPrincip
     let Some(rights) = services.rbac.rights() else { return Ok(()) };
     for author in authors {
         if !rights.can_execute(author.as_principal(), action).await? {
-            return Err(Denial::Author { author: author.to_string(), action: action.to_owned() }.into());
+            let action = action.to_owned();
+            let denial = match author.clone() {
+                OwnedPrincipal::User(author) => Denial::Author { author, action },
+                OwnedPrincipal::Team(team) => Denial::TeamTask { team, action },
+            };
+            return Err(denial.into());
         }
     }
     Ok(())
