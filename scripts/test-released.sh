@@ -90,7 +90,15 @@ part_e2e() {
     "$former/servers" up --dir "$SQUALL_TEST_SERVERS_DIR" --env-file "$SQUALL_TEST_SERVERS_DIR.env"
     # shellcheck disable=SC1090
     . "$SQUALL_TEST_SERVERS_DIR.env"
-    printf '[profile.default.junit]\npath = "%s"\n' "$results/e2e/junit.xml" >"$results/e2e/nextest.toml"
+    cat >"$results/e2e/nextest.toml" <<END
+[profile.default.junit]
+path = "$results/e2e/junit.xml"
+
+# These load all cores, and miss their deadlines beside other tests.
+[[profile.default.overrides]]
+filter = 'test(/^crash::/)'
+threads-required = "num-test-threads"
+END
     judge e2e 100 in_release nextest run --workspace --locked --test e2e_tests --no-fail-fast \
         --tool-config-file "released:$results/e2e/nextest.toml" -E "test(/${ONLY:-.}/) - test(/^web_ui::/)"
     if [ -s "$SQUALL_TEST_SKIPPED" ]; then sort -u "$SQUALL_TEST_SKIPPED" | sed 's/^/SKIPPED: /'; fi
