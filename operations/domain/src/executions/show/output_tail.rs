@@ -19,7 +19,7 @@ pub(crate) struct OutputTail {
 }
 
 impl OutputTail {
-    /// Reads the output of an action, of its first failed host, or of a workflow's first failed task at any depth.
+    /// Reads the output of an action, of its first failed host, or of a workflow's first failed task, even a nested one.
     pub async fn read(services: &Services, execution: &Execution) -> Result<Self> {
         if execution.result_size > MAX_PARSED_BYTES {
             return Ok(Self::default());
