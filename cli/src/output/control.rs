@@ -13,6 +13,17 @@ pub fn escape(text: &str) -> Cow<'_, str> {
     Cow::Owned(text.replace("\r\n", "\n").chars().map(shown).collect())
 }
 
+/// Escapes the characters that change the direction of text, with which a command could look like another one.
+pub fn escape_directions(text: &str) -> Cow<'_, str> {
+    let is_direction =
+        |c: char| matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    if !text.contains(is_direction) {
+        return Cow::Borrowed(text);
+    }
+    let shown = |c: char| if is_direction(c) { format!("\\u{:04X}", u32::from(c)) } else { c.to_string() };
+    Cow::Owned(text.chars().map(shown).collect())
+}
+
 /// Turns the escaped line breaks and quotes of double-quoted text into real ones. The `\\n` in `C:\\new` is not a line break.
 pub fn unescape(quoted: &str, carriage_return: &str) -> String {
     let unescape = |part: &str| part.replace("\\n", "\n").replace("\\r", carriage_return).replace("\\\"", "\"");

@@ -110,24 +110,25 @@ fn attribute(execution: &Value, name: &str, style: &Style) -> String {
         ("start_timestamp" | "end_timestamp", Value::Null) => return String::new(),
         ("status", Value::String(status)) => return style.paint(93, &style.status(&control::escape(status))),
         (_, Value::String(text)) => text,
-        (_, value @ (Value::Array(_) | Value::Object(_))) => return block(value),
+        (_, value @ (Value::Array(_) | Value::Object(_))) => return block(value, style),
         (_, value) => return pycompat::to_str(value),
     };
     let looks = |open, close| text.starts_with(open) && text.ends_with(close);
     if (looks('{', '}') || looks('[', ']'))
         && let Ok(value @ (Value::Array(_) | Value::Object(_))) = pycompat::literal::parse_printed(text)
     {
-        return block(&value);
+        return block(&value, style);
     }
     control::escape(text).into_owned()
 }
 
 /// Formats a structure below its name. Line breaks and quotes within texts aren't escaped.
-fn block(value: &Value) -> String {
+fn block(value: &Value, style: &Style) -> String {
     if matches!(value, Value::Object(map) if map.is_empty()) {
         return "\n{}".to_owned();
     }
-    let text = layout::EMBEDDED.write(value).replace('\r', "").replace("\n\n", "\n");
+    let yaml = pycompat::yaml::Style { allow_unicode: style.unicode, ..layout::EMBEDDED }.write(value);
+    let text = control::escape_directions(&yaml).replace('\r', "").replace("\n\n", "\n");
     let show = |line: &str| match line {
         "" => String::new(),
         // Only text in double quotes has escapes.
@@ -278,7 +279,7 @@ mod tests {
     use super::*;
     use crate::output::{Format, Zone};
 
-    const PLAIN: Style = Style { format: Format::Human, colour: false, zone: Zone::UTC, columns: 150 };
+    const PLAIN: Style = Style { format: Format::Human, colour: false, unicode: false, zone: Zone::UTC, columns: 150 };
 
     #[test]
     fn texts_in_structures_keep_their_line_feeds() {

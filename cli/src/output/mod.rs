@@ -43,6 +43,8 @@ pub struct Style {
     pub format: Format,
     /// Statuses are coloured.
     pub colour: bool,
+    /// Text beyond ASCII in an execution's parameters and result is shown as it is. StackStorm's client escapes it.
+    pub unicode: bool,
     pub zone: Zone,
     /// The terminal's width in columns.
     pub columns: usize,
@@ -60,7 +62,10 @@ impl Style {
         let is_terminal = std::io::stdout().is_terminal() && terminals.contains(&var("TERM").as_str());
         let colour = !plain && (forced || is_terminal);
         let columns = var("COLUMNS").parse().ok().filter(|columns| *columns > 0);
-        Style { format, colour, zone, columns: columns.or_else(terminal::columns).unwrap_or(150) }
+        let locale = ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().map(var).find(|locale| !locale.is_empty());
+        let is_utf8 = locale.is_some_and(|locale| locale.to_lowercase().replace('-', "").contains("utf8"));
+        let unicode = is_utf8 && std::io::stdout().is_terminal();
+        Style { format, colour, unicode, zone, columns: columns.or_else(terminal::columns).unwrap_or(150) }
     }
 
     /// Returns a status in its colour.

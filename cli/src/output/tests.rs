@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::{Format, Style, Zone, execution, layout, schema, table, value};
 
-const STYLE: Style = Style { format: Format::Human, colour: true, zone: Zone::UTC, columns: 150 };
+const STYLE: Style = Style { format: Format::Human, colour: true, unicode: false, zone: Zone::UTC, columns: 150 };
 
 /// Returns the standard output of a recording, or `None` if there are no recordings.
 fn recorded(name: &str) -> Option<String> {

@@ -221,3 +221,25 @@ fn a_list_fits_the_terminal_though_it_goes_elsewhere() {
         assert!((40..=100 + 30 * options.len()).contains(&widest), "{}", text(&output));
     }
 }
+
+#[test]
+fn accents_are_escaped_except_on_a_utf8_terminal() {
+    let home = tempfile::tempdir().unwrap();
+    let result = json!({"a": "déjà", "b": "\u{202e}x", "c": "\u{9b}2J", "d": "last"});
+    let server = Server::start(move |_, _| Reply::json(&json!({"id": "e1", "status": "succeeded", "result": result})));
+    let get = |locale: &str| {
+        let mut command = st2(home.path(), &server.base);
+        command.args(["execution", "get", "e1"]).env("LANG", "en_US.UTF-8").env("LC_ALL", locale);
+        command
+    };
+    let escaped = r#"a: "d\xE9j\xE0""#;
+    for (locale, expected) in [("", "a: déjà"), ("C.utf8", "a: déjà"), ("C", escaped)] {
+        let terminal = Terminal::start(&mut get(locale));
+        let screen = until("the result", || Some(terminal.screen()).filter(|screen| screen.contains("d: last")));
+        for part in [expected, r"\u202Ex", r"\x9B2J"] {
+            assert!(screen.contains(part), "{locale}: {screen}");
+        }
+    }
+    let piped = text(&get("").output().unwrap());
+    assert!(piped.contains(escaped), "{piped}");
+}
