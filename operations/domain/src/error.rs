@@ -81,8 +81,8 @@ pub enum Denial {
     #[error("Task \"{task}\" may return secrets, so only administrators can evaluate expressions (show_secrets=true).")]
     SecretResults { task: String },
     #[error(
-        "Only the maintainers of team \"{team}\" can set \"{parameter}\" for action \"{action}\". Other callers \
-         are limited to the parameters that the action itself declares."
+        "Only the maintainers of team \"{team}\" can set \"{parameter}\" for action \"{action}\", because it \
+         can change what runs, or where. Leave it out, or ask them to change the action."
     )]
     TeamParameter { team: String, action: String, parameter: String },
     #[error(
