@@ -227,5 +227,6 @@ async fn failure_in_a_nested_workflow_has_the_exit_code_and_output() -> Result<(
     bed.api.run("ops.fleet", json!({})).await?;
     let mail = smtp.wait_for("Failed: ops.fleet").await;
     assert!(mail.text.contains("Exit code: 28") && mail.text.contains("unpacked"), "{mail:?}");
+    assert!(mail.text.contains("Task: hosts.patch"), "{mail:?}");
     Ok(())
 }

@@ -64,7 +64,7 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
         at,
         cause,
         facts: facts([
-            ("Task", task),
+            ("Task", tail.nested_task.or(task)),
             ("Status", Some(run.status.as_str().to_owned())),
             ("Exit code", tail.exit_code.map(|code| code.to_string())),
             ("Started by", run.user().filter(|_| run.cause.is_none()).map(str::to_owned)),

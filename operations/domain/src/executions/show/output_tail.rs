@@ -14,6 +14,8 @@ const MAX_LINE_CHARS: usize = 200;
 #[derive(Debug, Default)]
 pub(crate) struct OutputTail {
     pub exit_code: Option<i64>,
+    /// The failed task as `outer.inner`, if it is in a nested workflow.
+    pub nested_task: Option<String>,
     /// The name and the end of each stream.
     streams: Vec<(&'static str, String)>,
 }
@@ -25,11 +27,13 @@ impl OutputTail {
             return Ok(Self::default());
         }
         let result = view::shown_result(services, execution, false).await?.into_value();
-        let action = if execution.action_is_workflow { innermost_failure(&result) } else { &result };
+        let (tasks, action) =
+            if execution.action_is_workflow { innermost_failure(&result) } else { (Vec::new(), &result) };
         let host = action.as_object().and_then(|hosts| hosts.values().find(|host| host["failed"] == true));
         let process = host.filter(|_| action.get("stdout").is_none()).unwrap_or(action);
         Ok(Self {
             exit_code: process["return_code"].as_i64().or_else(|| process["exit_code"].as_i64()),
+            nested_task: (tasks.len() > 1).then(|| tasks.join(".")),
             streams: ["stderr", "stdout"].map(|name| (name, last_lines(&process[name]))).into(),
         })
     }
@@ -41,12 +45,16 @@ impl OutputTail {
     }
 }
 
-/// Follows the first failed task of a workflow's result through nested workflows, and returns the result of its action.
-fn innermost_failure(mut result: &Value) -> &Value {
+/// Follows the first failed task of a workflow's result through nested workflows. Returns the names of the tasks on the
+/// way, and the result of the last one's action.
+fn innermost_failure(mut result: &Value) -> (Vec<&str>, &Value) {
+    let mut tasks = Vec::new();
     while let Some(error) = fault::lasting_errors(result).next() {
+        // `fail` is a transition's command, not a task.
+        tasks.extend(error["task_id"].as_str().filter(|task| *task != "fail"));
         result = &error["result"];
     }
-    result
+    (tasks, result)
 }
 
 fn last_lines(stream: &Value) -> String {
