@@ -194,6 +194,10 @@ impl Summary {
             let [failure, recovery] = [&row.last_failure, &row.recovery].map(|times| times.percentiles(&[0.5, 1.0]));
             let _ = writeln!(text, "| `{name}` | {} | {} | {failure} | {recovery} |", row.timed, row.late_failures);
         }
+        if self.lateness.count() == 0 {
+            return text
+                + "\nThese runs have no sample of how late a tick is after the loss of the node that fires timers.\n";
+        }
         let _ = writeln!(
             text,
             "\nLateness of the first due tick after the node that fires timers was lost, p50 / p99 / longest of {}: {}.",
