@@ -12,7 +12,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/node.sh
 . scripts/node.sh
 
-release=d160a88d
+release=6926b959
 # The release has a target directory of its own, or its programs would replace today's.
 released=$CARGO_TARGET_DIR/released-$release
 tree=$released/tree
@@ -77,7 +77,7 @@ part_sdk() {
 }
 
 part_manual() {
-    python3 "$tree/tests/manual/examples.py" "$programs"
+    SQUALL_TEST_BIN_DIR=$programs "$tree/scripts/manual.sh" run
 }
 
 part_e2e() {
