@@ -85,9 +85,23 @@ impl Registry {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
+    use model::runner::Capabilities;
     use model::{RunnerType, Timestamp};
 
     use super::*;
+    use crate::workflows::{ACTION_CHAIN, MISTRAL, ORQUESTA};
+
+    #[test]
+    fn every_runner_declares_what_each_parameter_controls() {
+        for declaration in declarations().into_iter().chain([ORQUESTA, ACTION_CHAIN, MISTRAL]) {
+            let runner = RunnerType::from_declaration(declaration, Timestamp::default()).unwrap();
+            let declared = Capabilities::declared(&runner.name).expect(&runner.name).parameters().map(|(name, _)| name);
+            let existing = runner.runner_parameters.keys().map(String::as_str);
+            assert_eq!(BTreeSet::from_iter(declared), BTreeSet::from_iter(existing), "{}", runner.name);
+        }
+    }
 
     #[test]
     fn runner_declarations_can_be_parsed() {

@@ -19,6 +19,7 @@ pub mod pack;
 pub mod resource;
 pub mod route;
 pub mod rule;
+pub mod runner;
 pub mod schema;
 pub mod secrets;
 pub mod text;

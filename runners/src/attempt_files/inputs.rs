@@ -6,7 +6,8 @@ use std::path::PathBuf;
 use domain::Services;
 use domain::executions::record::files::{content, links};
 use domain::executions::record::secrets;
-use model::execution::file::{REMOTE_RUNNERS, file_values, takes_files};
+use model::execution::file::{file_values, takes_files};
+use model::runner::{Capabilities, FileSupport};
 use model::{Execution, FileRef, Object};
 use tokio::io::AsyncWriteExt;
 
@@ -46,7 +47,7 @@ impl Inputs {
         let failed = |error: io::Error| AttemptError(format!("The input files can't be copied to this node: {error}"));
         let (path, mut files) = (directory.path().to_owned(), Vec::new());
         tokio::task::spawn_blocking(move || directory::create(&path)).await?.map_err(failed)?;
-        let is_remote = REMOTE_RUNNERS.contains(&execution.runner_type.as_str());
+        let is_remote = Capabilities::of_runner(&execution.runner_type).files == FileSupport::PathOnHost;
         let placeholder = is_remote.then(|| format!("/{:032x}", rand::random::<u128>()));
         for (name, value) in file_values(schemas, &mut parameters) {
             let missing = || AttemptError(format!("The file for \"{name}\" doesn't belong to this execution."));

@@ -18,8 +18,6 @@ pub const MAX_FILES: usize = 100;
 pub const MAX_TOTAL_BYTES: u64 = 1 << 30;
 /// Size of each blob of a file, except the last. It is part of the stored format.
 pub const PIECE_BYTES: usize = 1 << 20;
-/// Runner types that copy files to and from their hosts.
-pub const REMOTE_RUNNERS: [&str; 2] = ["remote-shell-cmd", "remote-shell-script"];
 const MAX_NAME_BYTES: usize = 200;
 /// The zero-width non-joiner and joiner, which are part of the spelling in Persian and in Indic scripts.
 const JOINERS: [char; 2] = ['\u{200c}', '\u{200d}'];

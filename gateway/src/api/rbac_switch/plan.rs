@@ -126,7 +126,9 @@ async fn notes(ctx: &RequestContext, teams: &Teams) -> Result<Vec<String>> {
     }
     let with_sudo = |action: Action| {
         let has_sudo = action.parameters.get("sudo").is_some_and(|schema| schema["default"] == true);
-        (has_sudo && action.runner_type.starts_with("local-")).then_some(action.reference)
+        let runner = action.capabilities();
+        (has_sudo && runner.place == model::runner::Place::Process && runner.control("sudo").is_some())
+            .then_some(action.reference)
     };
     let actions = summaries(services, Find::eq("enabled", true), with_sudo).await?;
     if !actions.is_empty() {

@@ -2,22 +2,20 @@
 
 use domain::{DomainError, Feature, Result, Services};
 use expr::params::reads_variable;
-use model::execution::file::{REMOTE_RUNNERS, takes_files};
-use model::{Action, WorkflowLanguage, has_text};
+use model::execution::file::takes_files;
+use model::runner::FileSupport;
+use model::{Action, has_text};
 use serde_json::Value;
-
-/// Runners that can use a path on the node.
-const LOCAL_RUNNERS: [&str; 4] = ["local-shell-cmd", "local-shell-script", "python-script", "noop"];
 
 /// Fails if an action declares a file that it couldn't receive.
 pub(super) fn check(action: &Action) -> Result<()> {
     let runner = action.runner_type.as_str();
-    let is_workflow = WorkflowLanguage::from_runner_type(runner).is_some();
-    let has_paths = !is_workflow && action.parameters.values().any(takes_files);
+    let support = action.capabilities().files;
+    let has_paths = support != FileSupport::PassedToTasks && action.parameters.values().any(takes_files);
     let reads_path = |text: &str| reads_variable(text, |name| action.parameters.get(name).is_some_and(takes_files));
     for (name, schema) in &action.parameters {
         let problem = match takes_files(schema) {
-            true if !is_workflow && !LOCAL_RUNNERS.contains(&runner) && !REMOTE_RUNNERS.contains(&runner) => &format!(
+            true if support == FileSupport::Unsupported => &format!(
                 "is a file, which runner \"{runner}\" can't receive. Send it from a local shell or Python action"
             ),
             true if pycompat::is_truthy(&schema["default"]) || schema["secret"] == true => {
@@ -41,7 +39,7 @@ pub fn require_everywhere(services: &Services, action: &Action) -> Result<()> {
         return Ok(());
     }
     let feature =
-        if REMOTE_RUNNERS.contains(&action.runner_type.as_str()) { Feature::REMOTE_FILES } else { Feature::FILES };
+        if action.capabilities().files == FileSupport::PathOnHost { Feature::REMOTE_FILES } else { Feature::FILES };
     if action.parameters.values().any(takes_files) { services.require(feature) } else { Ok(()) }
 }
 

@@ -4,16 +4,15 @@ use std::collections::BTreeSet;
 
 use domain::{DomainError, Result};
 use model::Action;
+use model::runner::Program;
 use model::schema::Passing;
-
-const SCRIPT_RUNNERS: [&str; 2] = ["local-shell-script", "remote-shell-script"];
 
 /// Fails if the runner would ignore one of these keywords.
 pub(super) fn check(action: &Action) -> Result<()> {
     let mut taken = BTreeSet::new();
     for (name, schema) in &action.parameters {
         let Some(passing) = Passing::from_schema(schema).filter(|passing| passing.has_name()) else { continue };
-        let problem = if !SCRIPT_RUNNERS.contains(&action.runner_type.as_str()) {
+        let problem = if action.capabilities().program != Program::Script {
             "has \"env\" or \"option\", which only local-shell-script and remote-shell-script support"
         } else if Passing::KEYWORDS.iter().filter(|keyword| schema.get(**keyword).is_some()).count() > 1 {
             "can have only one of \"env\", \"option\" and \"position\""

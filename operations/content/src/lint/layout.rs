@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use api::file_schemas::FileKind;
 use budget::Budget;
-use model::WorkflowLanguage;
+use model::runner::Capabilities;
 
 use super::actions;
 use super::findings::{Findings, Place};
@@ -14,12 +14,6 @@ use super::source::{FOLDERS, Metadata, PackSource};
 use crate::checks::runner_names;
 use crate::checks::suggest;
 
-/// The pack whose actions the node runs itself, without files.
-const BUILT_IN_PACK: &str = "packs";
-/// Such actions in other packs.
-const BUILT_IN_ACTIONS: [&str; 4] =
-    ["chatops.format_execution_result", "core.notify", "core.playbook", "linux.wait_for_ssh"];
-
 /// Returns the current name of the runner type in a file; empty if there is none.
 pub fn runner(file: &Metadata) -> &str {
     runner_names::current(file.text("/runner_type")).unwrap_or_default()
@@ -27,7 +21,7 @@ pub fn runner(file: &Metadata) -> &str {
 
 /// Returns the folder to which the entry point of an action or a sensor is relative, if it needs one.
 fn folder(file: &Metadata) -> Option<&'static str> {
-    let runs_file = runner(file).ends_with("-script") || WorkflowLanguage::from_runner_type(runner(file)).is_some();
+    let runs_file = Capabilities::of_runner(runner(file)).program.has_entry_point();
     match file.kind {
         FileKind::Sensor => Some("sensors"),
         FileKind::Action if runs_file => Some("actions"),
@@ -81,8 +75,7 @@ pub fn check(source: &PackSource, paths: &[String], findings: &mut Findings) {
 pub fn check_entry_point(file: &Metadata, source: &PackSource, paths: &[String], findings: &mut Findings) {
     let Some(folder) = folder(file).filter(|_| !findings.is_full()) else { return };
     let (name, place) = (file.text("/entry_point"), file.place.at("entry_point"));
-    let is_built_in =
-        || source.files.dir.name == BUILT_IN_PACK || BUILT_IN_ACTIONS.contains(&actions::reference(file).as_str());
+    let is_built_in = || !Capabilities::of_action(&actions::reference(file), runner(file)).program.has_entry_point();
     if name.is_empty() && file.kind == FileKind::Action && !is_built_in() {
         findings.error(Code::MissingFile, place, format!("The runner type {} needs an entry_point.", runner(file)));
     } else if let Some(path) = entry_point(file)

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use api::file_schemas::FileKind;
+use model::runner::{Control, Shell, declared_control};
 use regex::Regex;
 use serde_json::Value;
 
@@ -19,8 +20,6 @@ use super::source::{Metadata, PackSource};
 use super::templates::EVENT_VARIABLES;
 use super::workflows::Workflow;
 use super::{actions, aliases, layout, rules};
-
-const CORE_SHELL_ACTIONS: [&str; 4] = ["core.local", "core.local_sudo", "core.remote", "core.remote_sudo"];
 
 /// Variables that may hold untrusted text.
 #[derive(Clone)]
@@ -159,8 +158,8 @@ fn is_harmless(tag: &str) -> bool {
 }
 
 fn is_shell(action: &str, known: &Known) -> bool {
-    CORE_SHELL_ACTIONS.contains(&action)
-        || known.action(action).is_some_and(|action| action.runner_type.ends_with("-shell-cmd"))
+    let runner_type = known.action(action).map_or("", |action| &action.runner_type);
+    declared_control(action, runner_type, "cmd") == Some(Control::Command(Shell::Posix))
 }
 
 /// Returns `true` if the schema of a parameter lets any text through.

@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use api::script_actions::{ScriptAction, ScriptLanguage};
+use model::runner::{Capabilities, Control};
 use model::{ConfigDuration, Object, RunnerType, Timestamp};
 use regex::Regex;
 use serde_json::{Value, json};
@@ -18,10 +19,6 @@ const MAX_TIMEOUT: ConfigDuration = ConfigDuration::days(365);
 
 pub const REMOTE: &str = "remote-shell-script";
 
-/// The runners' parameters with which a caller could run other code, or run it elsewhere or as someone else.
-const FIXED: [&str; 10] =
-    ["timeout", "sudo", "env", "cwd", "content_version", "hosts", "username", "port", "bastion_host", "dir"];
-
 pub const fn name(action: &ScriptAction) -> &'static str {
     if action.remote.is_some() { REMOTE } else { "local-shell-script" }
 }
@@ -34,7 +31,8 @@ pub fn parameter_schemas(action: &ScriptAction, declarations: &[&str]) -> Object
 
 /// Returns the lines of YAML that set the runner's parameters.
 pub fn fixed_values(action: &ScriptAction, runner: &Object, script: &Script, problems: &mut Problems) -> String {
-    let defaults = FIXED.iter().filter_map(|name| Some(((*name).to_owned(), runner.get(*name)?["default"].clone())));
+    let fixed = Capabilities::of_runner(name(action)).parameters().filter(|(_, control)| is_fixed(*control));
+    let defaults = fixed.filter_map(|(name, _)| Some((name.to_owned(), runner.get(name)?["default"].clone())));
     let mut values: Object = defaults.collect();
     let mut set = |name: &str, value: Value| drop(values.insert(name.to_owned(), value));
     set("timeout", problems.check("timeout", timeout(filled(&action.timeout).unwrap_or(DEFAULT_TIMEOUT))).into());
@@ -59,6 +57,16 @@ pub fn fixed_values(action: &ScriptAction, runner: &Object, script: &Script, pro
         lines.push_str(&format!("  {name}: {{default: {}, immutable: true}}\n", pycompat::json::dumps(&value)));
     }
     lines
+}
+
+/// Returns `true` for the time limit, and for what would let a caller run other code, elsewhere or as someone else.
+const fn is_fixed(control: Control) -> bool {
+    match control {
+        Control::Setting => true,
+        // It has no effect, because each option names its own dashes.
+        Control::OptionPrefix => false,
+        other => other.reach().is_some(),
+    }
 }
 
 fn timeout(text: &str) -> Result<String, String> {

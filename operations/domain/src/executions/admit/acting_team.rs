@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use model::runner::Place;
 use model::{Execution, Object, OwnedPrincipal, Principal, Team};
 use serde_json::Value;
 
@@ -12,11 +13,6 @@ use super::{ExecutionRequest, Origin, ParameterSource};
 use crate::access::acting;
 use crate::services::catalog::Plan;
 use crate::{Denial, Result, Services};
-
-/// Parameters of runners that change neither what runs nor where.
-const HARMLESS_PARAMETERS: [&str; 3] = ["timeout", "notify", "skip_notify"];
-/// Parameters of runners whose defaults are an action's code.
-const CODE_PARAMETERS: [&str; 2] = ["cmd", "env"];
 
 /// Sets the team of a request: that of its action, else the one that asks for it.
 pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut ExecutionRequest) -> Result<()> {
@@ -47,7 +43,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
             ParameterSource::Authors(authors) => authors.as_slice(),
         };
         // The runners of approvals, inquiries and waits run no code, and their parameters are the action's input.
-        let starts_process = plan.runner.runner_parameters.contains_key("env");
+        let starts_process = plan.action.capabilities().place != Place::Node;
         for writer in writers {
             let writer = writer.as_principal();
             let (action, parameter) = (request.action.clone(), parameter.to_owned());
@@ -99,9 +95,8 @@ fn reserved_parameter<'a>(plan: &Plan, parameters: &'a Object, unchanged: &BTree
 
 fn is_reserved(plan: &Plan, name: &str, value: &Value) -> bool {
     let default = plan.parameters.get(name).map_or(&Value::Null, |schema| &schema["default"]);
-    let is_open = plan.action.parameters.contains_key(name) && (default.is_null() || !CODE_PARAMETERS.contains(&name));
     let is_set = !value.is_null() && value != default;
-    plan.runner.runner_parameters.contains_key(name) && !HARMLESS_PARAMETERS.contains(&name) && !is_open && is_set
+    is_set && plan.parameters.contains_key(name) && !plan.action.opens(name)
 }
 
 /// Makes the reserved parameters that a re-run inherits count as its requester's input, which [`assign`] checks.
