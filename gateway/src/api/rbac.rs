@@ -196,7 +196,9 @@ impl Handler for ApplyRbacDefinitions {
         let applied = apply_to_version(store, &definitions, expected).await?;
         ctx.publish_change::<RoleAssignment>(Id::fresh(ctx.services().now()));
         tracing::info!(user = ctx.identity.user, ?applied, "role definitions were applied");
-        let mut warnings = team_warnings(store, &before, &auth::rbac::stored_teams(store).await?).await?;
+        let after = auth::rbac::stored_teams(store).await?;
+        let mut warnings = team_warnings(store, &before, &after).await?;
+        warnings.extend(content::lint::offer_warnings(ctx.services(), &before, &after).await?);
         warnings.extend(kept_warnings(store, &definitions).await?);
         Ok(with_lines(Response::json(&applied)?, warnings, |more| format!("Further warnings: {more}.")))
     }

@@ -12,10 +12,6 @@ use super::rbac_assignments::{note_resource, require_user};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 use crate::lookup;
 
-/// Parameters of runners that decide what runs or where, with what each lets a caller do.
-const POWERFUL_PARAMETERS: [(&str, &str); 3] =
-    [("cmd", "run any command"), ("env", "run any command"), ("hosts", "choose any host")];
-
 impl Handler for GetActionShares {
     const SPEC: Spec = Spec::new("List who may run an action.", RouteAccess::Admin);
 
@@ -74,7 +70,7 @@ async fn shares(ctx: &RequestContext, action: &Action) -> Result<ActionShares> {
     let target = Target::action(&action.reference);
     roles.retain(|role| Grants::from_roles([&role.doc]).can_on(Permission::ActionExecute, &target));
     let team = ctx.services().rbac.teams().await?.of_pack(&action.pack).map(|team| team.name.clone());
-    let mut warnings = parameter_warnings(action);
+    let mut warnings = content::lint::reach_warnings(ctx.services(), action, "the users of this action").await?;
     let pack = store.find_first::<Pack>(&Find::eq("ref", action.pack.as_str())).await?;
     let pool = action.pool.clone().or_else(|| pack?.doc.pool);
     if let Some(pool) = pool.filter(|pool| pool != "default" && team.is_none()) {
@@ -86,18 +82,4 @@ async fn shares(ctx: &RequestContext, action: &Action) -> Result<ActionShares> {
         team,
         warnings,
     })
-}
-
-fn parameter_warnings(action: &Action) -> Vec<String> {
-    if !["-cmd", "-script"].iter().any(|kind| action.runner_type.ends_with(kind)) {
-        return Vec::new();
-    }
-    let is_open = |name: &str| {
-        let schema = action.parameters.get(name).filter(|schema| schema["immutable"] != true);
-        let schema = schema.filter(|schema| schema["enum"].is_null() && schema["choices"].is_null());
-        // Admission protects the defaults that are an action's code.
-        schema.is_some_and(|schema| name == "hosts" || schema["default"].is_null())
-    };
-    let open = POWERFUL_PARAMETERS.iter().filter(|(name, _)| is_open(name));
-    open.map(|(name, effect)| format!("The parameter {name} lets the users of this action {effect}.")).collect()
 }

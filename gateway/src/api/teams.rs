@@ -92,15 +92,17 @@ impl Handler for DeleteTeam {
     }
 }
 
-/// Adds warnings that name the unfinished work of the packs that have left their teams.
+/// Adds warnings that name the unfinished work of the packs that have left their teams, and what new offers permit.
 async fn with_affected_work<T>(
     response: Response<T>,
     ctx: &RequestContext,
     before: &model::Teams,
 ) -> Result<Response<T>> {
     let store = &*ctx.services().store;
-    let warnings = team_warnings(store, before, &stored_teams(store).await?).await?;
-    Ok(with_lines(response, warnings, |more| format!("Further packs with unfinished executions: {more}.")))
+    let after = stored_teams(store).await?;
+    let mut warnings = team_warnings(store, before, &after).await?;
+    warnings.extend(content::lint::offer_warnings(ctx.services(), before, &after).await?);
+    Ok(with_lines(response, warnings, |more| format!("Further warnings: {more}.")))
 }
 
 /// Returns 400 if the pack has a team, and a resource that is saved in it fails the check.

@@ -23,6 +23,7 @@ mod layout;
 mod policies;
 mod pools;
 mod python;
+mod reach;
 mod report;
 mod routes;
 mod rules;
@@ -50,6 +51,7 @@ pub use self::installed::{Summary, definition_warnings, edit_warnings, install_f
 use self::known::{Known, PackInterface};
 use self::python::PythonFile;
 pub(crate) use self::python::python_syntax_error;
+pub use self::reach::{offer_warnings, reach_warnings};
 pub use self::report::{Code, Finding, Report, Severity};
 use self::source::PackSource;
 pub(crate) use self::templates::{EVENT_VARIABLES, PARAMETER_VARIABLES};

@@ -23,7 +23,7 @@ use super::{actions, aliases, layout, rules};
 
 /// Variables that may hold untrusted text.
 #[derive(Clone)]
-struct Taint<'a> {
+pub(super) struct Taint<'a> {
     variables: BTreeSet<String>,
     notation: Notation,
     /// Source of the text, for messages.
@@ -38,6 +38,10 @@ struct Flow {
 }
 
 impl Taint<'_> {
+    pub fn of_variable(name: &str, notation: Notation) -> Self {
+        Self { variables: [name.to_owned()].into(), notation, origin: "" }
+    }
+
     /// Returns the expressions of a text whose values are tainted and not quoted.
     fn exposed<'t>(&self, text: &'t str) -> Vec<&'t str> {
         static BINDING: LazyLock<Regex> = LazyLock::new(|| code::pattern(r"^\{%-? *(?:for|set) (.+?)(?: in |=)"));
@@ -62,14 +66,14 @@ impl Taint<'_> {
         exposed
     }
 
-    fn reaches(&self, value: &Value) -> bool {
+    pub fn reaches(&self, value: &Value) -> bool {
         let mut is_reached = false;
         expr::workflow::each_text(value, &mut |text| is_reached = is_reached || !self.exposed(text).is_empty());
         is_reached
     }
 
     /// Adds the variables that are computed from tainted ones.
-    fn spread(&mut self, assignments: &[(String, Value)]) {
+    pub fn spread(&mut self, assignments: &[(String, Value)]) {
         let mut known = 0;
         while known < self.variables.len() && budget::check_time().is_ok() {
             known = self.variables.len();
@@ -163,7 +167,7 @@ fn is_shell(action: &str, known: &Known) -> bool {
 }
 
 /// Returns `true` if the schema of a parameter lets any text through.
-fn accepts_text(schema: &Value) -> bool {
+pub(super) fn accepts_text(schema: &Value) -> bool {
     let is_scalar = matches!(schema["type"].as_str(), Some("integer" | "number" | "boolean"));
     !is_scalar
         && !model::execution::file::takes_files(schema)

@@ -31,6 +31,7 @@ pub async fn plan(services: &Services, manifest: &Manifest, ledger: &mut Ledger)
     let after: Teams = unlisted.into_values().chain(listed).collect();
     check_new_teams(services, &after).await?;
     ledger.warnings.extend(team_warnings(&*services.store, &before, &after).await?);
+    ledger.warnings.extend(crate::lint::offer_warnings(services, &before, &after).await?);
     Ok(after)
 }
 
