@@ -4,6 +4,8 @@ use model::schema::SchemaError;
 use model::{Id, InvalidId, Policy, PoolName, Resource as _};
 use store::StoreError;
 
+use crate::access::caller_values::Misuse;
+
 pub type Result<T, E = DomainError> = std::result::Result<T, E>;
 
 /// Reason why a request to the domain failed. The messages are those of StackStorm's API.
@@ -99,6 +101,8 @@ pub enum Denial {
     RunnerParameter { action: String, parameter: String },
     #[error("You can't set \"{parameter}\": action \"{action}\" is shared with you, and doesn't offer that parameter.")]
     SharedParameter { action: String, parameter: String },
+    #[error("The caller's value can't be used in \"{parameter}\" of action \"{action}\": {misuse}.")]
+    CallerValue { action: String, parameter: String, misuse: Misuse },
     #[error("You can't reuse the secrets of someone else's run. Enter your own value for {names}, or start a new run.")]
     SharedSecrets { names: String },
     #[error("You can't continue someone else's run, because it has secrets. Start a new run.")]

@@ -124,7 +124,7 @@ async fn destinations(run: &Attempt<'_>) -> Result<Vec<Destination>, AttemptErro
 /// Fails if a team names a key file: the node would read it with its own rights, whoever owns it. `parameter` is the
 /// action's name for the login's `private_key`.
 async fn check_key_file(run: &Attempt<'_>, login: &Object, parameter: &str) -> Result<(), AttemptError> {
-    let is_file = text(login, "private_key").is_some_and(|key| !ssh::is_key_text(key));
+    let is_file = text(login, "private_key").is_some_and(|key| !model::secrets::is_private_key(key));
     if is_file
         && run.execution.context.server.acting_team.is_present()
         && (run.execution.parameters.has_member(parameter)

@@ -16,6 +16,7 @@ mod output;
 mod ownership;
 pub mod permit;
 pub mod remote_work;
+pub mod restricted;
 pub(crate) mod result_value;
 pub mod snapshot;
 mod start_time;
@@ -77,6 +78,7 @@ pub struct Execution {
     pub secrets: Option<String>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub untrusted: UntrustedText,
+    pub restricted: Option<Box<restricted::RestrictedInput>>,
     pub result: Option<ResultValue>,
     /// Size of the serialised result in bytes.
     #[serde(default, skip_serializing_if = "is_default")]

@@ -3,5 +3,6 @@
 pub mod acting;
 pub mod action_token;
 pub mod audit;
+pub mod caller_values;
 pub mod rights;
 pub mod token_permissions;

@@ -93,7 +93,7 @@ impl Credential {
         }
         let passphrase = text(parameters, "passphrase");
         let (key, certificates) = match text(parameters, "private_key") {
-            Some(text) if is_key_text(text) => {
+            Some(text) if model::secrets::is_private_key(text) => {
                 let certificates = text.lines().filter_map(|line| line.trim().parse().ok()).collect();
                 (decode(text.to_owned(), passphrase.map(str::to_owned)).await?, certificates)
             }
@@ -176,11 +176,6 @@ async fn read_public<T: std::str::FromStr>(file: &Path, suffix: &str) -> Option<
 async fn read(file: PathBuf) -> std::io::Result<String> {
     let bytes = blocking_read::run_with_timeout(KEY_READ_TIMEOUT, move || blocking_read::read(&file, MAX_KEY_BYTES));
     Ok(String::from_utf8_lossy(&bytes.await?).into_owned())
-}
-
-/// Returns `true` if the parameter `private_key` is a key, and not the path of one.
-pub fn is_key_text(value: &str) -> bool {
-    value.to_ascii_lowercase().contains("private key-----")
 }
 
 async fn load(file: &Path, passphrase: Option<&str>) -> Result<Arc<PrivateKey>, CredentialError> {

@@ -30,7 +30,6 @@ use model::Object;
 
 pub use config::{ConfigState, check_config};
 pub use connection::Connection;
-pub use credentials::is_key_text;
 pub use error::ConnectError;
 pub use kept::Reuse;
 pub use known_hosts::MAX_KNOWN_HOSTS_BYTES;

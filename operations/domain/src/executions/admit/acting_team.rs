@@ -37,28 +37,33 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
         return Ok(());
     }
     let user = OwnedPrincipal::parse(request.requester(services));
-    if let Some(parameter) = reserved_parameter(plan, &request.parameters, &request.unchanged) {
-        let writers = match &request.source {
-            ParameterSource::Caller => std::slice::from_ref(&user),
-            ParameterSource::Authors(authors) => authors.as_slice(),
+    let writers = match &request.source {
+        _ if request.parameters.is_empty() => Vec::new(),
+        ParameterSource::Caller => vec![user.clone()],
+        ParameterSource::Authors(authors) => authors.clone(),
+    };
+    for writer in writers {
+        let (principal, action) = (writer.as_principal(), request.action.clone());
+        let is_restricted = match team {
+            Some(team) => principal != team.principal() && !rights.can_modify(principal, &action).await?,
+            None => rights.has_only_by_share(principal, &action).await?,
         };
-        // The runners of approvals, inquiries and waits run no code, and their parameters are the action's input.
-        let starts_process = plan.action.capabilities().place != Place::Node;
-        for writer in writers {
-            let writer = writer.as_principal();
-            let (action, parameter) = (request.action.clone(), parameter.to_owned());
+        if let Some(parameter) = reserved_parameter(plan, &request.parameters, &request.unchanged).map(str::to_owned) {
+            // The runners of approvals, inquiries and waits run no code, and their parameters are the action's input.
+            let starts_process = plan.action.capabilities().place != Place::Node;
             match team {
-                Some(team) if writer != team.principal() && !rights.can_modify(writer, &action).await? => {
+                Some(team) if is_restricted => {
                     return Err(Denial::TeamParameter { team: team.name.clone(), action, parameter }.into());
                 }
-                None if rights.has_only_by_share(writer, &action).await? => {
-                    return Err(Denial::SharedParameter { action, parameter }.into());
-                }
-                None if starts_process && rights.has_only_as_harmless(writer, &action).await? => {
+                None if is_restricted => return Err(Denial::SharedParameter { action, parameter }.into()),
+                None if starts_process && rights.has_only_as_harmless(principal, &action).await? => {
                     return Err(Denial::RunnerParameter { action, parameter }.into());
                 }
                 _ => {}
             }
+        }
+        if is_restricted {
+            super::restricted::add_caller(plan, request, writer);
         }
     }
     if team.is_some() && request.notify.is_some() && !request.notify_authors.contains(&user) {

@@ -16,7 +16,8 @@
 //!
 //! An approval records a [`baseline`]. The work that it [covers](consents) [asks again](renewal) if that has changed.
 //!
-//! Work of a team [acts as that team](acting_team), whoever asks for it.
+//! Work of a team [acts as that team](acting_team), whoever asks for it. The values of those who may only run it
+//! [stay values](restricted).
 //!
 //! Each kind has its own scope of [files](input_files) that it may name.
 //!
@@ -53,6 +54,7 @@ pub(crate) mod recursion;
 pub mod renewal;
 mod repeat;
 mod request;
+pub(crate) mod restricted;
 pub(crate) mod secret_defaults;
 pub mod settings;
 mod task;

@@ -162,6 +162,9 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
         Origin::Rule | Origin::Task { .. } | Origin::ChainNode { .. } | Origin::Retry => OnMiss::Defer,
     };
     let mut admitted = build(services, &plan, request, parameters, pool, failure)?;
+    if admitted.execution.restricted.is_some() {
+        Box::pin(super::restricted::admit(services, &plan, &mut admitted.execution)).await?;
+    }
     if admitted.failure.is_none() {
         secret_defaults::record(services, &mut admitted.execution, from_secrets)?;
         choices::admit(services, &plan, &mut admitted.execution, on_miss).await?;
@@ -279,6 +282,7 @@ fn build(
         parameters: model::Json::pack_members(parameters),
         secrets: None,
         untrusted: request.untrusted,
+        restricted: request.restricted,
         result: None,
         result_size: 0,
         context: request.context,

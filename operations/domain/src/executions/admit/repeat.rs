@@ -1,11 +1,13 @@
 //! Work that repeats an execution: a user's re-run, or a policy's retry.
 
+use std::collections::BTreeSet;
+
 use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
 use model::execution::{Continuation, UntrustedText};
 use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _, Status};
 
 use super::history::History;
-use super::{AdmittedExecution, ExecutionRequest, Origin, Requester, Work, acting_team, edits};
+use super::{AdmittedExecution, ExecutionRequest, Origin, Requester, Work, acting_team, edits, restricted};
 use crate::access::{acting, rights};
 use crate::executions::admit::{draft, untrusted};
 use crate::executions::control::steering;
@@ -67,6 +69,7 @@ pub(super) async fn inherit(services: &Services, original: &Execution) -> Result
         caller_behavior: Some(original.behavior),
         pool: PoolRequest::repeat(original),
         untrusted: untrusted::text_of(services, original),
+        restricted: restricted::of_repetition(original, &BTreeSet::new()),
         draft: draft::definition(services, original).await?,
         draft_authors: draft::authors(original),
         secrets: texts,
@@ -105,6 +108,7 @@ impl Rerun<'_> {
         let is_validated = !changed.is_empty() && requester.is_some() && services.rbac.is_on();
         let untrusted = &request.untrusted.parameters - &changed;
         request.untrusted = UntrustedText { parameters: untrusted, ..UntrustedText::default() };
+        request.restricted = restricted::of_repetition(original, &changed);
         request.inherited = request.parameters.keys().filter(|name| !parameters.contains_key(*name)).cloned().collect();
         request.parameters.extend(parameters);
         if is_borrowed {

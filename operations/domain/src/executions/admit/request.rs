@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use model::execution::restricted::RestrictedInput;
 use model::execution::{Continuation, KeyLink, TemplateFragment, UntrustedText};
 use model::{
     Action, ExecutionContext, Id, JsonMap, Object, OwnedPrincipal, PackBehavior, PinnedRevisions, ResourceSnapshot,
@@ -83,6 +84,7 @@ pub(crate) struct ExecutionRequest {
     pub vars: JsonMap,
     /// Parts of the request that may contain untrusted text. Such parameters aren't rendered.
     pub untrusted: UntrustedText,
+    pub restricted: Option<Box<RestrictedInput>>,
     /// The authors' templates in the untrusted parameters.
     pub fragments: Vec<TemplateFragment>,
     /// Snapshots that `cause` refers to.

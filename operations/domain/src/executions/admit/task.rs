@@ -7,7 +7,7 @@ use model::execution::{TemplateFragment, UntrustedText};
 use model::{Action, Execution, ExecutionContext, Id, Object, OwnedPrincipal, PinnedRevisions};
 use serde_json::Value;
 
-use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion};
+use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion, restricted};
 use crate::access::rights;
 use crate::executions::admit::untrusted;
 use crate::executions::pools::PoolRequest;
@@ -106,6 +106,7 @@ impl<'a> Task<'a> {
             origin: if self.is_rendered { Origin::ChainNode { notifies } } else { Origin::Task { notifies } },
             id: Some(self.id),
             action: self.action.to_owned(),
+            restricted: restricted::of_task(services, parent, &self.parameters, &self.untrusted),
             parameters: self.parameters,
             source: ParameterSource::Authors(authors),
             caller_behavior: Some(parent.behavior),

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::datastore::DatastoreCaller;
 use crate::executions::admit::authorship::limited_authors_of_defaults;
 use crate::executions::admit::deferred_defaults::DeferredDefaults;
-use crate::executions::admit::{secret_defaults, settings};
+use crate::executions::admit::{restricted, secret_defaults, settings};
 use crate::executions::record::secrets;
 use crate::executions::run::attempt_secrets::AttemptSecrets;
 use crate::executions::show::mask;
@@ -82,6 +82,9 @@ impl Plan {
         let (rendered, decrypted) = self.render(services, execution, &schemas, given, external.values()).await?;
         let mut parameters = rendered.map_err(|error| external.explain(&error))?;
         external.complete(&mut parameters)?;
+        if execution.restricted.is_some() {
+            Box::pin(restricted::require_values(services, self, execution, &parameters)).await?;
+        }
         Ok((parameters, decrypted))
     }
 
