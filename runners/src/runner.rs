@@ -179,6 +179,7 @@ impl Attempt<'_> {
             let permissions =
                 token_permissions::of_execution(self.services, &self.action.pack, &self.execution.context).await?;
             let token = self.host.tokens.issue(self.execution.id, &self.principal(), permissions, now, ttl);
+            self.secrets.lock().add(&token);
             variables.push(("ST2_ACTION_AUTH_TOKEN".to_owned(), token));
         }
         variables.extend(self.files.variable());

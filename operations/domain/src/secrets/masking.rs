@@ -134,10 +134,10 @@ impl SecretTexts {
     /// Returns the texts that occur in a value.
     #[must_use]
     pub fn found_in(&self, value: &Json) -> Self {
-        let mut missing: Vec<_> =
+        let maskers: Vec<_> =
             self.0.iter().map(|text| (text, Masker::new(&Self(BTreeSet::from([text.clone()]))))).collect();
-        let mut found = BTreeSet::new();
-        value.for_each_part(&mut |part| {
+        let (mut missing, mut found) = (Vec::from_iter(&maskers), BTreeSet::new());
+        value.for_each_part_if(&|json| maskers.iter().any(|(_, masker)| masker.may_change(json)), &mut |part| {
             missing.retain(|(text, masker)| !(masker.finds(part) && found.insert(String::clone(text))))
         });
         Self(found)
@@ -213,7 +213,14 @@ impl Masker {
 
     /// Returns `false` if a JSON text has no secret. One with escapes may spell it differently, and has to be parsed.
     fn may_change(&self, json: &str) -> bool {
-        self.hides_all || json.contains('\\') || self.patterns.iter().any(|pattern| json.contains(pattern.as_str()))
+        // Only an escape by number can stand for these characters, of which the token of every action consists.
+        let is_plain =
+            |pattern: &String| pattern.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-+".contains(&byte));
+        let has_escape = match self.patterns.iter().all(is_plain) {
+            true => json.split("\\u00").skip(1).any(|code| code.starts_with(['2', '3', '4', '5', '6', '7'])),
+            false => json.contains('\\'),
+        };
+        self.hides_all || has_escape || self.patterns.iter().any(|pattern| json.contains(pattern.as_str()))
     }
 
     pub fn mask_text(&self, text: &str) -> String {
@@ -373,7 +380,11 @@ mod tests {
             let text = format!(r#"{{"rows":[{records}{last}]}}"#);
             let parameters = Json::deserialize_members(&mut serde_json::Deserializer::from_str(&text)).unwrap();
             let rows = Json::from_stored(text.as_bytes()).unwrap().get("rows").unwrap();
-            for masker in [masker(&["hunter2", "123456", "a\"quote"]), Masker::hiding_all()] {
+            for masker in [
+                masker(&["hunter2", "123456", "a\"quote"]),
+                masker(&["hunter2", "123456", "quote"]),
+                Masker::hiding_all(),
+            ] {
                 let expected = masker.mask(rows.to_value());
                 assert!(rows.is_large() && (last == "0" || rows != expected), "{last}");
                 assert!(masker.mask_json(rows.clone()) == expected, "{last}");

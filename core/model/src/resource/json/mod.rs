@@ -215,11 +215,17 @@ impl Json {
 
     /// Parses one part at a time. Together the parts contain every name and every value that isn't a list or an object.
     pub fn for_each_part(&self, visit: &mut dyn FnMut(&Value)) {
+        self.for_each_part_if(&|_| true, visit);
+    }
+
+    /// Like [`Self::for_each_part`], but skips an unparsed part unless `is_wanted` holds for its text.
+    pub fn for_each_part_if(&self, is_wanted: &dyn Fn(&str) -> bool, visit: &mut dyn FnMut(&Value)) {
         match self {
-            Self::List(items) => items.iter().for_each(|item| item.for_each_part(visit)),
+            Self::Text(text) if !is_wanted(text.as_str()) => {}
+            Self::List(items) => items.iter().for_each(|item| item.for_each_part_if(is_wanted, visit)),
             Self::Object(fields) => fields.iter().for_each(|(name, field)| {
                 visit(&Value::from(name.as_str()));
-                field.for_each_part(visit);
+                field.for_each_part_if(is_wanted, visit);
             }),
             part => visit(&part.value()),
         }

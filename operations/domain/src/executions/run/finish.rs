@@ -75,6 +75,9 @@ pub async fn finish_masking(
     finished
 }
 
+/// Size up to which a result is searched for a single secret, usually the token, without another thread.
+const MAX_INLINE_SEARCH_BYTES: usize = 64 << 10;
+
 /// Returns the result, and the secrets that it contains. The parent gets to know them first, because the result may
 /// become part of its own, or of the parameters of other tasks.
 async fn find_secrets(
@@ -89,11 +92,12 @@ async fn find_secrets(
     if secrets.is_empty() {
         return Ok((result, secrets));
     }
+    let is_quick = secrets.iter().count() == 1 && result.parsed_footprint() <= MAX_INLINE_SEARCH_BYTES;
     let find = move || {
         let found = secrets.found_in(&result);
         (result, found)
     };
-    let found = tokio::task::spawn_blocking(find).await;
+    let found = if is_quick { Ok(find()) } else { tokio::task::spawn_blocking(find).await };
     let (result, found) = found.map_err(|error| DomainError::Internal(error.to_string()))?;
     if !found.is_empty() && is_task_of_other_team(execution) {
         // That team's expressions could transform a secret, and so get around its masking.
