@@ -257,9 +257,9 @@ async fn authenticate(
 async fn require_access(shared: &Shared, access: RouteAccess, identity: &Identity, params: &Params) -> Result<()> {
     match access {
         RouteAccess::Public | RouteAccess::Login => Ok(()),
-        RouteAccess::Admin | RouteAccess::Maintainer if identity.permissions.is_some() => {
-            Err(ApiError::forbidden("The token of this action is limited to some permissions"))
-        }
+        RouteAccess::Admin | RouteAccess::Maintainer if identity.permissions.is_some() => Err(ApiError::forbidden(
+            "The token of this action is limited to some permissions, and this request needs an administrator",
+        )),
         RouteAccess::Admin | RouteAccess::Maintainer if identity.is_admin() => Ok(()),
         RouteAccess::Maintainer if identity.grants.maintained_teams().next().is_some() => Ok(()),
         RouteAccess::Admin | RouteAccess::Maintainer => Err(ApiError::forbidden("Administrator access required")),
@@ -267,6 +267,12 @@ async fn require_access(shared: &Shared, access: RouteAccess, identity: &Identit
             if permission.is_per_pack() && !identity.grants.can_on_some(permission) =>
         {
             authorization::require_global(identity, permission)
+        }
+        // The answer depends on the key's name.
+        RouteAccess::CheckedByHandler(permission)
+            if permission.kind() == ::auth::ResourceKind::KeyValuePair && identity.keys_of.is_some() =>
+        {
+            Ok(())
         }
         RouteAccess::CheckedByHandler(permission) => authorization::require_usable(identity, permission),
         RouteAccess::Permission(permission) => {

@@ -5,7 +5,8 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use domain::access::{acting, token_permissions};
+use domain::access::acting;
+use domain::access::token_permissions::TokenLimits;
 use domain::executions::admit::draft;
 use domain::executions::run::remote_work;
 use domain::secrets::external_secrets::SecretValues;
@@ -13,7 +14,8 @@ use domain::secrets::masking::SecretTexts;
 use domain::{DomainError, Services};
 use expr::params::FinalParameters;
 use model::execution::remote_work::RemoteWork;
-use model::{Action, Execution, Json, Object, Status, Versioned};
+use model::runner::Place;
+use model::{Action, Execution, Json, Object, Principal, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::Value;
 
@@ -164,8 +166,7 @@ impl Attempt<'_> {
         Ok(SystemUser::of_team(name, self.host.options.isolate).await?)
     }
 
-    /// Returns the variables `ST2_ACTION_…`, with which the action can call the API. As in StackStorm, there is no
-    /// token if the execution's context names no user.
+    /// Returns the variables `ST2_ACTION_…`, with which the action can call the API.
     pub async fn environment(&self, debug: bool) -> Result<Vec<(String, String)>, AttemptError> {
         let debug = if debug { "True" } else { "False" };
         let mut variables = vec![
@@ -174,16 +175,24 @@ impl Attempt<'_> {
             ("ST2_ACTION_API_URL".to_owned(), self.host.options.api.url.clone()),
             ("ST2_ACTION_DEBUG".to_owned(), debug.to_owned()),
         ];
-        if self.execution.user().is_some() {
-            let (now, ttl) = (self.services.now(), self.host.options.api.token_ttl);
-            let permissions =
-                token_permissions::of_execution(self.services, &self.action.pack, &self.execution.context).await?;
-            let token = self.host.tokens.issue(self.execution.id, &self.principal(), permissions, now, ttl);
-            self.secrets.lock().add(&token);
-            variables.push(("ST2_ACTION_AUTH_TOKEN".to_owned(), token));
-        }
+        variables.extend(self.token().await?.map(|token| ("ST2_ACTION_AUTH_TOKEN".to_owned(), token)));
         variables.extend(self.files.variable());
         Ok(variables)
+    }
+
+    /// Issues the action's token, and masks it. As in StackStorm, there is none if the execution's context names no user.
+    async fn token(&self) -> Result<Option<String>, AttemptError> {
+        let principal = self.principal();
+        let limits = TokenLimits::of_execution(self.services, self.action, self.execution).await?;
+        let limits = match self.action.capabilities().place {
+            Place::Node | Place::Process => Some(limits),
+            Place::Ssh | Place::Winrm => limits.for_hosts(self.action, self.execution, Principal::parse(&principal)),
+        };
+        let Some(limits) = limits.filter(|_| self.execution.user().is_some()) else { return Ok(None) };
+        let (now, ttl) = (self.services.now(), self.host.options.api.token_ttl);
+        let token = self.host.tokens.issue(self.execution.id, &principal, limits, now, ttl);
+        self.secrets.lock().add(&token);
+        Ok(Some(token))
     }
 
     /// Returns the definition that this execution of a workflow runs instead of the saved one; `None` for most.

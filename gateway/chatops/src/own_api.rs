@@ -45,7 +45,7 @@ impl Api {
     where
         E: Endpoint<Response: DeserializeOwned>,
     {
-        let token = Credential::Token(self.tokens.issue(Id::fresh(now), user, None, now, TOKEN_TTL));
+        let token = Credential::Token(self.tokens.issue(Id::fresh(now), user, Default::default(), now, TOKEN_TTL));
         Ok(self.client.call(request, Some(&token)).await?)
     }
 }

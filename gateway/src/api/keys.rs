@@ -5,11 +5,13 @@ use std::time::Duration;
 use api::Empty;
 use api::keys::{DeleteKey, GetKey, KeyScopeQuery, KeyValuePair, ListKeys, RotateSecrets, Rotation, SetKey};
 use auth::{Permission, Target};
+use domain::access::token_permissions::is_own_key;
 use domain::datastore::{self, KeyFilter, KeyValueInput, Precondition};
 use domain::secret_upkeep::key_rotation::advance;
 use model::{KeyValue, NamePattern, Scope};
 use store::Condition;
 
+use crate::auth::authorization::require_usable;
 use crate::http::duration::checked_seconds;
 use crate::http::{
     ApiError, Handler, Page, RequestContext, Response, Result, Route, RouteAccess, Spec, etag, query, too_long,
@@ -54,7 +56,7 @@ fn user<'a>(ctx: &'a RequestContext, given: Option<&'a str>, permission: Permiss
 
 /// Returns the scope and the user of the key that a request names. 403 unless the caller has the permission on the key.
 /// Keys in the user scope need none: [`user`] has checked whose they are.
-fn place_of_key(
+async fn place_of_key(
     ctx: &RequestContext,
     name: &str,
     given: &KeyScopeQuery,
@@ -63,10 +65,22 @@ fn place_of_key(
     let scope = scope(given.scope.as_deref())?;
     let user = user(ctx, given.user.as_deref(), permission)?.to_owned();
     match scope {
+        Scope::System if is_of_callers_pack(ctx, name).await? => ctx.note_permitted(permission),
         Scope::System => ctx.require(permission, Target::plain(KeyValue::uid_of(scope, name)))?,
-        Scope::User => ctx.note_permitted(permission),
+        Scope::User => {
+            require_usable(&ctx.identity, permission)?;
+            ctx.note_permitted(permission);
+        }
     }
     Ok((scope, user))
+}
+
+/// Returns `true` if the caller's token may use the system keys that start like this as its pack's own. A team's keys stay
+/// that team's, whatever their names are.
+async fn is_of_callers_pack(ctx: &RequestContext, start: &str) -> Result<bool> {
+    let Some(pack) = ctx.identity.keys_of.as_ref().filter(|pack| is_own_key(pack, start)) else { return Ok(false) };
+    let (teams, names) = (ctx.services().rbac.teams().await?, NamePattern::from(format!("{start}*").as_str()));
+    Ok(teams.iter().all(|team| team.has_pack(pack) || !team.keys.iter().any(|keys| keys.overlaps(&names))))
 }
 
 /// Returns the system keys that the caller may see: all, or those of its teams and those that grants name.
@@ -111,6 +125,13 @@ impl Handler for ListKeys {
             }
         };
         let user = user(&ctx, query.scope.user.as_deref(), Permission::KeyValuePairView)?;
+        let is_own = scopes == [Scope::System]
+            && query.name.is_none()
+            && query.id.is_none()
+            && is_of_callers_pack(&ctx, query.prefix.as_deref().unwrap_or_default()).await?;
+        if !is_own {
+            require_usable(&ctx.identity, Permission::KeyValuePairList)?;
+        }
         // The list has only keys that the caller may view.
         ctx.note_permitted(Permission::KeyValuePairList);
         let decrypt = query.decrypt;
@@ -136,8 +157,8 @@ impl Handler for ListKeys {
         // Each scope is paginated separately.
         for scope in scopes {
             let pairs = match scope {
-                Scope::System => system_keys(&ctx, &listing).await?,
-                Scope::User => datastore::list(ctx.services(), scope, &listing).await?,
+                Scope::System if !is_own => system_keys(&ctx, &listing).await?,
+                Scope::System | Scope::User => datastore::list(ctx.services(), scope, &listing).await?,
             };
             if (items.len() + pairs.len()) as u64 > max {
                 return Err(too_long(max));
@@ -167,7 +188,7 @@ impl Handler for GetKey {
             && ctx.identity.grants.team_scope().keys.iter().any(|pattern| pattern.matches(name));
         let is_listed = is_of_team && !query.decrypt;
         let permission = if is_listed { Permission::KeyValuePairList } else { Permission::KeyValuePairView };
-        let (scope, user) = place_of_key(&ctx, name, &query.scope, permission).map_err(|mut error| {
+        let (scope, user) = place_of_key(&ctx, name, &query.scope, permission).await.map_err(|mut error| {
             if is_of_team && query.decrypt && query.scope.user.is_none() && error.status == 403 {
                 error.fault = format!("Of a team's members, only maintainers can decrypt its keys. {}", error.fault);
             }
@@ -201,7 +222,7 @@ impl Handler for SetKey {
     async fn handle(self, ctx: RequestContext) -> Result<Response<KeyValuePair>> {
         let (name, body, query) = (self.name.as_str(), Self::body(&ctx)?, Self::query(&ctx)?);
         let given = KeyScopeQuery { scope: body.scope.or(query.scope), user: body.user.or(query.user) };
-        let (scope, user) = place_of_key(&ctx, name, &given, Permission::KeyValuePairSet)?;
+        let (scope, user) = place_of_key(&ctx, name, &given, Permission::KeyValuePairSet).await?;
         let expected = expected(&ctx, scope, &user, name).await?;
         let encrypted = body.encrypted.unwrap_or(false);
         if encrypted && !ctx.identity.is_admin() {
@@ -227,7 +248,7 @@ impl Handler for DeleteKey {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
         let name = self.name.as_str();
         let query = Self::query(&ctx)?;
-        let (scope, user) = place_of_key(&ctx, name, &query, Permission::KeyValuePairDelete)?;
+        let (scope, user) = place_of_key(&ctx, name, &query, Permission::KeyValuePairDelete).await?;
         if scope == Scope::System && query.user.is_some() {
             let fault = "\"user\" applies only to the scope \"user\". Omit it to delete the system key.";
             return Err(ApiError::bad_request(fault).field("user"));

@@ -210,7 +210,8 @@ impl Authenticator {
             grants: Arc::new(if token.operator { Grants::everything() } else { Grants::default() }),
             is_action: !token.operator,
             execution: (!token.operator).then_some(token.execution),
-            permissions: token.permissions.map(Arc::from),
+            permissions: token.limits.permissions.map(Arc::from),
+            keys_of: token.limits.keys_of,
             ..Identity::default()
         })
     }

@@ -81,7 +81,13 @@ pub fn require_usable(identity: &Identity, permission: Permission) -> Result<()>
     if identity.can_use(permission) {
         return Ok(());
     }
-    let fault = format!("The token of this action doesn't have the permission \"{permission}\"");
+    let listed = identity.permissions.as_deref().unwrap_or_default().iter().map(String::as_str);
+    let needed = Vec::from_iter(listed.chain([permission.as_str()]));
+    let fault = format!(
+        "The token of this action doesn't have the permission \"{permission}\". Write this line in pack.yaml, or in the \
+         rule that limits the action: permissions: [{}]",
+        needed.join(", ")
+    );
     Err(ApiError::forbidden(fault).permission(permission))
 }
 

@@ -117,6 +117,8 @@ pub struct Identity {
     pub webhooks: Arc<[String]>,
     /// The only permissions that the caller's token may use ([`domain::access::token_permissions`]).
     pub permissions: Option<Arc<[String]>>,
+    /// The pack whose own keys that token may use.
+    pub keys_of: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

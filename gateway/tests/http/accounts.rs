@@ -159,8 +159,13 @@ async fn action_of_a_disabled_user_starts_nothing() {
     let server = Server::start().await;
     add(&server, "ana").await;
     server.action("acme", "nothing", "noop", json!({})).await;
-    let token =
-        server.action_tokens.issue(Id::fresh(server.now()), "ana", None, server.now(), Duration::from_secs(3600));
+    let token = server.action_tokens.issue(
+        Id::fresh(server.now()),
+        "ana",
+        Default::default(),
+        server.now(),
+        Duration::from_secs(3600),
+    );
     for (enabled, status) in [(false, 403), (true, 201)] {
         assert_eq!(set_enabled(&server, &server.token, "ana", enabled).await.status, 200);
         let request = server.client.post(format!("{}/v1/executions", server.api)).bearer_auth(&token);

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use base64::Engine as _;
+use domain::access::token_permissions::TokenLimits;
 use gateway::RateLimit;
 use model::{ApiKey, Id, User};
 use reqwest::Method;
@@ -122,7 +123,8 @@ async fn api_keys_are_imported_under_their_ids() {
 async fn running_actions_are_known_by_their_signature() {
     let server = Server::start().await;
     let execution = Id::fresh(server.now());
-    let token = server.action_tokens.issue(execution, "stanley", None, server.now(), Duration::from_secs(60));
+    let token =
+        server.action_tokens.issue(execution, "stanley", Default::default(), server.now(), Duration::from_secs(60));
     let used = with_header(&server, "X-Auth-Token", &token).await;
     assert_eq!((used.status, used.json()["username"].as_str()), (200, Some("stanley")));
     for (token, valid) in [(token.as_str(), true), (&server.token, true), ("nonsense", false)] {
@@ -134,7 +136,7 @@ async fn running_actions_are_known_by_their_signature() {
     let mut forged = token.clone();
     forged.replace_range(8..9, if &token[8..9] == "A" { "B" } else { "A" });
     assert_eq!(with_header(&server, "X-Auth-Token", &forged).await.status, 401);
-    let old = server.action_tokens.issue(execution, "stanley", None, server.now(), Duration::ZERO);
+    let old = server.action_tokens.issue(execution, "stanley", Default::default(), server.now(), Duration::ZERO);
     assert_eq!(with_header(&server, "X-Auth-Token", &old).await.fault(), "Unauthorized - Token has expired.");
 }
 
@@ -145,7 +147,8 @@ async fn limited_tokens_may_use_nothing_else() {
     let (now, ttl) = (server.now(), Duration::from_secs(60));
     let only = ["action_list", "action_execute"].map(str::to_owned).to_vec();
     // This user may do everything.
-    let token = server.action_tokens.issue(Id::fresh(now), "st2admin", Some(only), now, ttl);
+    let token =
+        server.action_tokens.issue(Id::fresh(now), "st2admin", TokenLimits::of_pack("ops", Some(only)), now, ttl);
     let call = async |method, path: &str, body: Value| {
         let request = server.client.request(method, format!("{}{path}", server.api)).header("X-Auth-Token", &token);
         answer(request.json(&body).send().await.unwrap()).await
@@ -154,7 +157,8 @@ async fn limited_tokens_may_use_nothing_else() {
     let refused = call(Method::GET, "/v1/executions", json!({})).await;
     assert_eq!(
         (refused.status, refused.fault()),
-        (403, "The token of this action doesn't have the permission \"execution_list\"".to_owned())
+        (403, "The token of this action doesn't have the permission \"execution_list\". Write this line in pack.yaml, or in the rule that \
+                 limits the action: permissions: [action_list, action_execute, execution_list]".to_owned())
     );
     assert_eq!(call(Method::GET, "/v1/rbac/roles", json!({})).await.status, 403);
     // An execution that the action requests has the same limits.
@@ -170,7 +174,7 @@ async fn tokens_of_actions_end_with_them_and_make_no_others() {
     server.action("acme", "nothing", "noop", json!({})).await;
     let requested = server.call(Method::POST, "/v1/executions", Some(json!({"action": "acme.nothing"}))).await;
     let id: Id = requested.json()["id"].as_str().unwrap().parse().unwrap();
-    let token = server.action_tokens.issue(id, "st2admin", None, server.now(), Duration::from_secs(60));
+    let token = server.action_tokens.issue(id, "st2admin", Default::default(), server.now(), Duration::from_secs(60));
     assert_eq!(with_header(&server, "X-Auth-Token", &token).await.status, 200);
     let client = reqwest::Client::new();
     let made = client.post(format!("{}/v1/apikeys", server.api)).header("X-Auth-Token", &token).json(&json!({}));

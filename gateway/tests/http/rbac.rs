@@ -256,7 +256,7 @@ async fn request_for_other_user_is_forbidden() {
     let action = server.action_tokens.issue(
         model::Id::fresh(server.now()),
         "operator",
-        None,
+        Default::default(),
         server.now(),
         Duration::from_secs(60),
     );

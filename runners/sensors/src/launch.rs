@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use domain::Services;
 use domain::access::action_token::ActionTokens;
+use domain::access::token_permissions::TokenLimits;
 use domain::rendering::pack_config::{config_secrets, fetch_secrets, pack_config_with};
 use domain::secrets::external_secrets::SecretValues;
 use domain::secrets::masking::SecretTexts;
@@ -64,7 +65,8 @@ impl Launcher {
     pub fn token(&self, services: &Services, spec: &Spec) -> String {
         let (now, ttl) = (services.now(), self.options.api.token_ttl);
         let team = spec.team.as_ref().map(|team| team.principal().to_string());
-        self.tokens.issue(spec.row.id, team.as_deref().unwrap_or(USER), spec.permissions.clone(), now, ttl)
+        let limits = TokenLimits::of_pack(&spec.row.pack, spec.permissions.clone());
+        self.tokens.issue(spec.row.id, team.as_deref().unwrap_or(USER), limits, now, ttl)
     }
 
     /// Starts the process. The caller adds `lease_until` to the first message, as the lease may be renewed meanwhile.

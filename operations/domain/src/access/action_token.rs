@@ -19,6 +19,8 @@ use model::{Id, Timestamp};
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 
+use super::token_permissions::TokenLimits;
+
 /// Prefix of these tokens. StackStorm's own tokens are 32 hex digits.
 pub const PREFIX: &str = "sqat1.";
 /// The user of the tokens that commands on a node's host use.
@@ -50,9 +52,8 @@ pub struct ActionToken {
     /// Issued to an operator on the node's host ([`ActionTokens::issue_operator`]), whom no role limits.
     #[serde(rename = "o", default, skip_serializing_if = "std::ops::Not::not")]
     pub operator: bool,
-    /// The only permissions that the token may use, whatever else its user has ([`crate::access::token_permissions`]).
-    #[serde(rename = "p", default, skip_serializing_if = "Option::is_none")]
-    pub permissions: Option<Vec<String>>,
+    #[serde(flatten)]
+    pub limits: TokenLimits,
 }
 
 /// Reason why a token is rejected. The messages never contain the token.
@@ -87,23 +88,16 @@ impl ActionTokens {
         Ok(Self::new(secret))
     }
 
-    /// Issues a token for `user` that expires at `now` + `ttl`. It has these permissions only, unless they are `None`.
-    pub fn issue(
-        &self,
-        execution: Id,
-        user: &str,
-        permissions: Option<Vec<String>>,
-        now: Timestamp,
-        ttl: Duration,
-    ) -> String {
+    /// Issues a token for `user` that expires at `now` + `ttl`.
+    pub fn issue(&self, execution: Id, user: &str, limits: TokenLimits, now: Timestamp, ttl: Duration) -> String {
         let expiry = now.saturating_add(ttl);
-        self.sign(&ActionToken { execution, user: user.to_owned(), expiry, operator: false, permissions })
+        self.sign(&ActionToken { execution, user: user.to_owned(), expiry, operator: false, limits })
     }
 
     /// Issues a token for an operator: a person who can read the secret on the node's host.
     pub fn issue_operator(&self, now: Timestamp, ttl: Duration) -> String {
         let (execution, user, expiry) = (Id::fresh(now), OPERATOR.to_owned(), now.saturating_add(ttl));
-        self.sign(&ActionToken { execution, user, expiry, operator: true, permissions: None })
+        self.sign(&ActionToken { execution, user, expiry, operator: true, limits: TokenLimits::default() })
     }
 
     fn sign(&self, token: &ActionToken) -> String {
@@ -174,18 +168,18 @@ mod tests {
     fn a_token_is_good_until_it_expires_and_only_here() {
         let tokens = ActionTokens::new([7; 32]);
         let execution = Id::fresh(NOW);
-        let text = tokens.issue(execution, "stänley", None, NOW, Duration::from_secs(60));
+        let text = tokens.issue(execution, "stänley", TokenLimits::default(), NOW, Duration::from_secs(60));
         let token = tokens.verify(&text, NOW).unwrap();
         assert!(!token.operator);
         let operator = tokens.issue_operator(NOW, Duration::from_secs(60));
         assert!(tokens.verify(&operator, NOW).unwrap().operator);
-        assert_eq!((token.execution, token.user.as_str(), token.permissions), (execution, "stänley", None));
-        let only = Some(vec!["execution_view".to_owned()]);
+        assert_eq!((token.execution, token.user.as_str(), token.limits.permissions), (execution, "stänley", None));
+        let only = TokenLimits::of_pack("ops", Some(vec!["own_keys".to_owned()]));
         let limited = tokens.issue(execution, "u", only.clone(), NOW, Duration::from_secs(60));
-        assert_eq!(tokens.verify(&limited, NOW).unwrap().permissions, only);
+        assert_eq!(tokens.verify(&limited, NOW).unwrap().limits, only);
         assert_eq!(tokens.verify(&text, NOW.saturating_add(Duration::from_secs(60))), Err(ActionTokenError::Expired));
         assert_eq!(ActionTokens::new([8; 32]).verify(&text, NOW), Err(ActionTokenError::Forged));
-        let other = tokens.issue(execution, "admin", None, NOW, Duration::from_secs(60));
+        let other = tokens.issue(execution, "admin", TokenLimits::default(), NOW, Duration::from_secs(60));
         let (claims, _) = other.rsplit_once('.').unwrap();
         let (_, signature) = text.rsplit_once('.').unwrap();
         assert_eq!(tokens.verify(&format!("{claims}.{signature}"), NOW), Err(ActionTokenError::Forged));
@@ -214,7 +208,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("action-token.key");
         let first = ActionTokens::open(&path).unwrap();
-        let text = first.issue(Id::fresh(NOW), "u", None, NOW, Duration::from_secs(1));
+        let text = first.issue(Id::fresh(NOW), "u", TokenLimits::default(), NOW, Duration::from_secs(1));
         ActionTokens::open(&path).unwrap().verify(&text, NOW).unwrap();
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
         std::fs::write(&path, "short").unwrap();
