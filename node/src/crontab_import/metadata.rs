@@ -1,5 +1,6 @@
 //! The YAML files of an imported pack.
 
+use content::pack_dir::LEAST_PERMISSIONS;
 use pycompat::yaml::Style;
 
 use super::jobs::Job;
@@ -17,7 +18,7 @@ description: Scheduled jobs, imported from a crontab.
 version: 0.1.0
 author: {author}
 edition: 2
-"
+{LEAST_PERMISSIONS}"
     )
 }
 

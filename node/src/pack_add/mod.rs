@@ -50,7 +50,8 @@ fn add(arguments: &AddArguments) -> Result<ActionFiles> {
         .map_err(|error| anyhow!(describe(arguments, &error)))?;
     let manifest = is_new.then(|| ScriptFile {
         path: MANIFEST.to_owned(),
-        content: pack_dir::new_manifest(&pack.name, &pack.name, &pack_new::default_author(), Some(EDITION)),
+        content: pack_dir::new_manifest(&pack.name, &pack.name, &pack_new::default_author(), Some(EDITION))
+            + pack_dir::LEAST_PERMISSIONS,
     });
     let mut report = String::new();
     for file in manifest.iter().chain(&schema).chain([&made.script, &made.metadata]) {

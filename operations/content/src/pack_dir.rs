@@ -34,7 +34,14 @@ pub fn is_pack_ref(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')
 }
 
-/// Returns the text of a new pack's `pack.yaml`.
+/// The end of a new pack's `pack.yaml`.
+pub const LEAST_PERMISSIONS: &str = "\
+# What the pack's code may do through the API, including the commands of its workflows and rules.
+permissions: [own_keys]
+permissions_cover_commands: true
+";
+
+/// Returns the text of a new pack's `pack.yaml`, without [`LEAST_PERMISSIONS`].
 pub fn new_manifest(name: &str, description: &str, author: &str, edition: Option<u8>) -> String {
     let mut manifest = serde_json::json!({"ref": name, "name": name, "description": description, "version": "0.1.0", "author": author});
     if let Some(edition) = edition {

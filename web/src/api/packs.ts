@@ -82,8 +82,8 @@ export async function removePack(ref: string, key: string): Promise<string> {
   return (await request("POST /api/v1/packs/uninstall", { body: { packs: [ref] }, headers })).execution_id;
 }
 
-export function createPack(ref: string, description: string | undefined, edition?: number): Promise<Pack> {
-  return request("POST /api/v1/packs", { body: { ref, description, edition } });
+export function createPack(ref: string, description?: string): Promise<Pack> {
+  return request("POST /api/v1/packs", { body: { ref, description, edition: 2, least_permissions: true } });
 }
 
 /** Returns the files that were edited since the installation; `null` if the node is older. */

@@ -23,8 +23,6 @@ const resultOf = ({ headers }: { headers: Headers }): SaveResult => ({
   warnings: warningsIn(headers),
 });
 
-const NEW_PACK_EDITION = 2;
-
 export function previewScript(body: ScriptAction, signal?: AbortSignal): Promise<ScriptPreview> {
   return request("POST /api/v1/actions/scripts/preview", { body, signal });
 }
@@ -42,7 +40,7 @@ export async function createScript(body: ScriptAction): Promise<SaveResult> {
   } catch (error) {
     if (!(error instanceof ApiError && error.status === 404 && error.field === "pack")) throw error;
   }
-  await createPack(body.pack, undefined, NEW_PACK_EDITION).catch(error => {
+  await createPack(body.pack).catch(error => {
     // With 409, someone else has just created it.
     if (!(error instanceof ApiError && error.status === 409)) throw error;
   });

@@ -48,6 +48,9 @@ pub struct NewPack {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 2))]
     pub edition: Option<u8>,
+    /// Limits the tokens of the pack's code to its own datastore keys. By default, they have all rights of their user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub least_permissions: Option<bool>,
 }
 
 /// Refs of the resources outside a pack that would fail without it.

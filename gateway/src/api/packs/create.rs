@@ -5,7 +5,7 @@ use auth::{Permission, Target};
 use content::InstallRequest;
 use content::install::installer;
 use content::install::source::uploads;
-use content::pack_dir::{is_pack_ref, new_manifest};
+use content::pack_dir::{LEAST_PERMISSIONS, is_pack_ref, new_manifest};
 use content::revisions::bundle::{Entry, Tree};
 use http::StatusCode;
 use model::Pack;
@@ -30,7 +30,8 @@ impl Handler for CreatePack {
             return Err(ApiError::new(StatusCode::CONFLICT, format!("Pack \"{name}\" already exists.")).field("ref"));
         }
         let description = body.description.as_ref().filter(|text| !text.is_empty()).unwrap_or(name);
-        let manifest = new_manifest(name, description, user, body.edition);
+        let permissions = if body.least_permissions == Some(true) { LEAST_PERMISSIONS } else { "" };
+        let manifest = new_manifest(name, description, user, body.edition) + permissions;
         let mut tree = Tree::default();
         tree.insert("pack.yaml", Entry::File(manifest.as_bytes()))?;
         let source = uploads::store(ctx.services(), tree.to_bundle()?, None).await?;
