@@ -210,6 +210,9 @@ async fn admit(
     if identity.is_action && route.spec.callers == Callers::People {
         return Err(ApiError::forbidden("An action's token can't be used for this request."));
     }
+    if identity.is_action && audited.is_sensitive() {
+        Box::pin(crate::auth::blocked_tokens::require_active_user(&shared.options.services, &identity, access)).await?;
+    }
     let upload = match access {
         _ if route.method == Method::GET => None,
         RouteAccess::Public => Some(admission.receive_anonymous(address)?),

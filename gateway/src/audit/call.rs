@@ -99,6 +99,11 @@ impl AuditedCall {
         }
     }
 
+    /// Returns `true` if the request may change something, or reads secrets.
+    pub fn is_sensitive(&self) -> bool {
+        self.route.audit_event() != AuditEvent::Read || self.notes.lock().reads_secrets
+    }
+
     /// Returns what the log says of the request; `None` if it needs no entry.
     pub fn describe(&self, status: StatusCode) -> Option<AuditedRequest> {
         let notes = self.notes.lock();

@@ -15,6 +15,7 @@ pub mod access;
 pub mod address_range;
 pub mod authenticator;
 pub mod authorization;
+pub(crate) mod blocked_tokens;
 pub mod host;
 pub mod origin;
 pub mod passwords;

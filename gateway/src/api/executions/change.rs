@@ -3,7 +3,6 @@
 use api::executions::{CreateExecution, Execution, NewExecution, RerunExecution};
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
-use domain::executions::admit::blocked_users;
 use domain::executions::{self, Call, Requester, Rerun, RerunOptions};
 use model::execution::context::{CheckedUser, Field};
 use model::{ExecutionContext, Object, WorkflowLanguage};
@@ -30,12 +29,6 @@ pub(crate) fn requester(ctx: &RequestContext) -> Requester {
 /// With RBAC, sets the context's user to the one whose permissions were checked, and adds that user's roles. A caller
 /// who may not act for the user in `api_user` can't read that user's datastore keys either.
 pub(crate) async fn settle_user(ctx: &RequestContext, user: &str, context: &mut ExecutionContext) -> Result<()> {
-    // An action's token stays valid when its user is disabled, so that the action can finish.
-    if ctx.identity.is_action
-        && let Some(reason) = Box::pin(blocked_users::refusal_of(ctx.services(), &ctx.identity.user)).await?
-    {
-        return Err(ApiError::forbidden(reason.to_string()));
-    }
     // What an action starts can't do more than the action itself.
     if let Some(permissions) = &ctx.identity.permissions {
         context.permissions.set(permissions.to_vec());
