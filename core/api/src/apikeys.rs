@@ -47,7 +47,7 @@ pub struct ApiKey {
 
 impl From<model::ApiKey> for ApiKey {
     fn from(key: model::ApiKey) -> Self {
-        let model::ApiKey { id, uid, user, key_hash, metadata, created_at, enabled, webhooks } = key;
+        let model::ApiKey { id, uid, user, key_hash, metadata, created_at, enabled, webhooks, .. } = key;
         Self { id, uid, user, key_hash, metadata, created_at, enabled, webhooks }
     }
 }

@@ -69,6 +69,7 @@ impl Handler for CreateApiKey {
             created_at: now,
             enabled: body.enabled.unwrap_or(true),
             webhooks: checked_webhooks(body.webhooks.unwrap_or_default())?,
+            created_by: Some(ctx.identity.user.clone()),
         };
         let mut batch = Batch::new();
         if let Some(id) = ctx.derived_id.filter(|id| *id == stored.id) {

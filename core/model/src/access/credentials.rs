@@ -145,6 +145,9 @@ pub struct ApiKey {
     /// rights of its user.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub webhooks: Vec<String>,
+    /// The user who made the key, and so has seen it. Earlier releases recorded that only in the audit log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_by: Option<String>,
 }
 
 impl ApiKey {

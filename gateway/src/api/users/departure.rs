@@ -1,10 +1,10 @@
-//! The work that a disabled or removed user leaves behind: requests, rules and approvals.
+//! The work that a disabled or removed user leaves behind: requests, rules, approvals and API keys.
 
 use domain::Services;
 use domain::executions::admit::authorship::SavedContent;
 use domain::executions::admit::{approval_policy, blocked_users};
 use domain::executions::wait::inquiry;
-use model::{Execution, OwnedPrincipal, Policy, Resource, Rule, Status};
+use model::{ApiKey, AuditEntry, Execution, OwnedPrincipal, Policy, Resource, Rule, Status};
 use store::{Condition, Query as Find};
 
 use crate::api::definition_warnings::with_lines;
@@ -19,7 +19,8 @@ const MAX_EXECUTIONS: u64 = 500;
 /// Ends the waiting requests of a user who was just blocked, and adds warnings of all that needs attention.
 pub(super) async fn settle<T>(response: Response<T>, services: &Services, name: &str) -> Result<Response<T>> {
     let ended = Box::pin(blocked_users::end_requests(services, name)).await?;
-    let mut lines = approval_warnings(services, name).await?;
+    let mut lines = key_warnings(services, name).await?;
+    lines.extend(approval_warnings(services, name).await?);
     lines.extend(rule_warnings(services, name).await?);
     let unfinished = Status::ALL.into_iter().filter(|status| !status.is_completed());
     let unfinished = Condition::In("status", unfinished.map(|status| status.as_str().into()).collect());
@@ -29,6 +30,23 @@ pub(super) async fn settle<T>(response: Response<T>, services: &Services, name: 
     let ended = ended.iter().filter(|id| !continuing.contains(id));
     lines.extend(ended.map(|id| format!("Execution {id} of {name} was waiting, and won't start.")));
     Ok(with_lines(response, lines, |more| format!("Further warnings: {more}.")))
+}
+
+/// Names the enabled keys that the user made for others.
+async fn key_warnings(services: &Services, name: &str) -> Result<Vec<String>> {
+    let entries = Find::eq("user", name).and(Condition::Eq("resource_type", "api_key".into()));
+    let created = |entry: AuditEntry| entry.request.resource.filter(|_| entry.request.method == "POST");
+    let audited = summaries(services, entries, created).await?;
+    let describe = |key: ApiKey| {
+        let ApiKey { id, user, created_by, enabled, .. } = key;
+        let is_maker = created_by.map_or_else(|| audited.contains(&id.to_string()), |maker| maker == name);
+        (is_maker && enabled && user != name).then(|| {
+            format!(
+                "The API key {id}, which {name} made for {user}, still works. To end it, run: st2 apikey delete {id}"
+            )
+        })
+    };
+    Ok(summaries(services, Find::all(), describe).await?)
 }
 
 async fn rule_warnings(services: &Services, name: &str) -> Result<Vec<String>> {
