@@ -13,7 +13,7 @@ use super::jobs::MARK_VARIABLE;
 use super::parameters::Parameters;
 use super::ssh_defaults::SshDefaults;
 use super::workspace::Workspace;
-use crate::attempt_files::{self, FileOwner};
+use crate::attempt_files;
 use crate::live_output::LiveOutput;
 use crate::process::spawn::Environment;
 use crate::process::{AttemptCgroup, Child, Command, Limits, Pipes, ProcessOutcome, SystemUser, supervise};
@@ -54,9 +54,9 @@ impl Ansible {
             Some(user) => Some(user),
             None => run.host.python.user()?.cloned(),
         };
-        let owner = FileOwner::new(user.as_ref(), false);
-        let workspace = Workspace::create(&attempt_files::root(run.host, run.services), owner).await?;
-        let sockets = Workspace::create(Path::new(SOCKETS_PARENT), owner).await?;
+        let user = user.as_ref().map(SystemUser::for_run);
+        let workspace = Workspace::create(&attempt_files::root(run.host, run.services), user.as_ref()).await?;
+        let sockets = Workspace::create(Path::new(SOCKETS_PARENT), user.as_ref()).await?;
         workspace.write("squall_events.py", include_str!("squall_events.py")).await?;
         let mut arguments = Vec::from_iter(parameters.inventory.iter().map(|source| format!("--inventory={source}")));
         for (option, name, text) in [
@@ -100,7 +100,7 @@ impl Ansible {
             descriptors: vec![(stdout, 1), (stderr, 2), (theirs.into(), 3)],
             join: group.map(AttemptCgroup::join_files).unwrap_or_default(),
             directory: None,
-            user: self.user.as_ref().map(SystemUser::for_run),
+            user: self.user.clone(),
         };
         Ok((AnsibleProcess { child: command.spawn()?, pipes, socket }, events))
     }
@@ -138,7 +138,7 @@ async fn working_directory(run: &Attempt<'_>, parameters: &Parameters) -> Result
 async fn environment(
     run: &Attempt<'_>,
     user: Option<&SystemUser>,
-    plugins: &Path,
+    workspace: &Path,
     sockets: &Path,
 ) -> Result<Environment, AttemptError> {
     let (options, mut environment) = (&run.host.options, run.host.environment.clone());
@@ -149,6 +149,8 @@ async fn environment(
     environment.extend(user.into_iter().flat_map(SystemUser::variables));
     let defaults = [
         ("LC_ALL", "C.UTF-8"),
+        // It holds the arguments of tasks. The default is in the home directory, which actions share.
+        ("ANSIBLE_LOCAL_TEMP", &workspace.join("tmp").display().to_string()),
         // By default, Ansible leaves out the diffs of files above 102 KiB, and only warns of an unreadable inventory.
         ("ANSIBLE_MAX_DIFF_SIZE", &options.output_limit.to_string()),
         (
@@ -162,7 +164,7 @@ async fn environment(
     let other_plugins = environment.get("ANSIBLE_CALLBACK_PLUGINS").map_or(DEFAULT_PLUGIN_PATH, String::as_str);
     let fixed = [
         ("ANSIBLE_STDOUT_CALLBACK", "squall_events"),
-        ("ANSIBLE_CALLBACK_PLUGINS", &format!("{}:{other_plugins}", plugins.display())),
+        ("ANSIBLE_CALLBACK_PLUGINS", &format!("{}:{other_plugins}", workspace.display())),
         ("ANSIBLE_SSH_CONTROL_PATH_DIR", &sockets.display().to_string()),
         ("ANSIBLE_FORCE_COLOR", "false"),
         ("SQUALL_MARK_VARIABLE", MARK_VARIABLE),
