@@ -12,7 +12,7 @@ use walkdir::{DirEntry, WalkDir};
 /// System packs, which can't be replaced by an installation or removed.
 pub const SYSTEM_PACKS: [&str; 4] = ["core", "packs", "linux", "chatops"];
 
-/// The pack of `squall dev --demo`. Its rule is enabled, so it is registered only by name, and not with all packs.
+/// The pack of `squall dev --demo`.
 pub const DEMO_PACK: &str = "demo";
 
 /// Maximum size of a metadata file.

@@ -22,7 +22,7 @@ pub struct BootstrapOptions {
 }
 
 /// System packs that are only registered on request, as in `st2 pack register examples`.
-const OPTIONAL_PACKS: [&str; 2] = ["examples", DEMO_PACK];
+pub(super) const OPTIONAL_PACKS: [&str; 2] = ["examples", DEMO_PACK];
 
 /// First and longest delay after a conflict with another node.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(20);

@@ -12,6 +12,7 @@ use futures::future::BoxFuture;
 use model::{Pack, PackDeployment, RunnerType};
 use store::{Batch, Query, StoreExt};
 
+use super::bootstrap::OPTIONAL_PACKS;
 use super::pack_registration::{PackRegistration, runner_types};
 use super::registration_plan::{RegistrationPlan, plan_all};
 pub use super::request::{FileChanges, RegisterOptions, RegisterRequest};
@@ -20,7 +21,7 @@ use super::{config_sync, removal, resource_origins};
 use crate::builtin;
 use crate::error::blocking;
 use crate::kind::Kind;
-use crate::pack_dir::{self, DEMO_PACK, PackDir, packs_root};
+use crate::pack_dir::{self, PackDir, packs_root};
 use crate::revisions::activation;
 use crate::revisions::pack_path::is_revision;
 
@@ -278,9 +279,10 @@ async fn located(
             let on_disk = blocking(move || Ok(pack_dir::all(&dirs))).await?;
             let installed = services.store.find_all::<PackDeployment>(&Query::all()).await?;
             let shipped = services.settings.shipped_packs.as_ref();
-            let is_demo =
-                |pack: &PackDir| pack.name == DEMO_PACK && shipped.is_some_and(|dir| pack.path.starts_with(dir));
-            let names = on_disk.into_iter().filter(|pack| !is_demo(pack)).map(|pack| pack.name);
+            let is_sample = |pack: &PackDir| {
+                OPTIONAL_PACKS.contains(&pack.name.as_str()) && shipped.is_some_and(|dir| pack.path.starts_with(dir))
+            };
+            let names = on_disk.into_iter().filter(|pack| !is_sample(pack)).map(|pack| pack.name);
             let names: BTreeSet<String> =
                 names.chain(installed.into_iter().map(|deployment| deployment.doc.pack)).collect();
             names.into_iter().collect()
