@@ -7,6 +7,7 @@ mod host;
 mod outbox;
 mod redundancy;
 mod references;
+mod rights;
 mod secrets;
 mod ssh;
 mod teams;
@@ -93,7 +94,7 @@ pub async fn run(node: &LocalNode) -> Result<()> {
         [Some(config.system.user.clone()), config.runners.python_user.clone(), config.sensors.user.clone()]
     };
     let shared_users: Vec<String> = config.iter().flat_map(users).flatten().collect();
-    let key_file = config.and_then(|config| config.keyvalue.encryption_key_path);
+    let key_file = config.as_ref().and_then(|config| config.keyvalue.encryption_key_path.clone());
     let key_file = key_file.unwrap_or_else(|| DataDir { root: dir.clone() }.key_file());
     findings.extend(match LocalAccess::find(&dir, TOKEN_TTL) {
         Ok(Some(access)) => {
@@ -104,6 +105,7 @@ pub async fn run(node: &LocalNode) -> Result<()> {
             findings.extend(references::check(&api).await);
             findings.extend(outbox::check(&api).await);
             findings.extend(teams::check(&api, &shared_users).await);
+            findings.extend(rights::check(&api, config.as_ref()).await);
             findings.extend(upgrade::check(&api).await);
             findings
         }
