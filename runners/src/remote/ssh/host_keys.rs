@@ -85,7 +85,14 @@ impl HostKeys {
         let principal = trust.alias.as_deref().unwrap_or(host).to_ascii_lowercase();
         let own = if port == SSH_PORT { host.to_owned() } else { format!("[{host}]:{port}") }.to_ascii_lowercase();
         let (name, unaliased) = if trust.alias.is_some() { (principal.clone(), Some(own)) } else { (own, None) };
-        HostVerifier { keys: self.clone(), other_files: trust.files.clone(), principal, name, unaliased }
+        let policy = if trust.is_strict { HostKeyPolicy::Strict } else { self.policy };
+        HostVerifier {
+            keys: Self { policy, ..self.clone() },
+            other_files: trust.files.clone(),
+            principal,
+            name,
+            unaliased,
+        }
     }
 }
 

@@ -138,6 +138,17 @@ pub async fn destinations(
     Ok(destinations.collect())
 }
 
+fn trust(config: &HostConfig, tokens: &Tokens<'_>) -> HostTrust {
+    let mut files = config.known_hosts_files.clone();
+    if config.is_strict {
+        // A host that `ssh` knows must not be rejected as unknown.
+        files.extend(files.is_empty().then(|| "~/.ssh/known_hosts".to_owned()));
+        files.extend(config.global_known_hosts_files.clone());
+    }
+    let files = paths(&files, tokens).unwrap_or_default();
+    HostTrust { alias: config.host_key_alias.clone(), files, is_strict: config.is_strict }
+}
+
 fn port(parameters: &Object) -> Result<Option<u16>, AttemptError> {
     match parameters.get("port") {
         None | Some(Value::Null) => Ok(None),
@@ -176,10 +187,7 @@ impl Planner<'_> {
                 user: tokens.user.to_owned(),
                 team: self.team.map(str::to_owned),
                 credential,
-                trust: HostTrust {
-                    alias: config.host_key_alias.clone(),
-                    files: paths(&config.known_hosts_files, &tokens).unwrap_or_default(),
-                },
+                trust: trust(&config, &tokens),
                 via: Via::Tcp(config.tcp),
             };
             let behind = role.behind().unwrap_or(&route);

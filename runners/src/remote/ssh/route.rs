@@ -50,6 +50,8 @@ pub struct HostTrust {
     pub alias: Option<String>,
     /// Files of known hosts besides the node's own. They are only read.
     pub files: Vec<PathBuf>,
+    /// Rejects an unknown host, whatever `ssh.host_keys` says.
+    pub is_strict: bool,
 }
 
 impl TcpOptions {

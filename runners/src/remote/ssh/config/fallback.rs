@@ -14,6 +14,7 @@ use crate::remote::ssh::patterns::{matches_patterns, matches_patterns_with_case}
 use crate::remote::target::{SSH_PORT, Target};
 
 const MAX_INCLUDE_DEPTH: usize = 16;
+const GLOBAL_KNOWN_HOSTS: &str = "/etc/ssh/ssh_known_hosts /etc/ssh/ssh_known_hosts2";
 const MAX_FILES: usize = 10_000;
 /// Patterns for OpenSSH's keywords that have no effect on the node's connections.
 const IGNORED: &str = "*algorithms *authentication *command *env *forward *keytypes *provider addkeystoagent batchmode \
@@ -21,7 +22,7 @@ const IGNORED: &str = "*algorithms *authentication *command *env *forward *keyty
     exitonforwardfailure fingerprinthash forward* gatewayports globalknownhostsfile* gssapi* hashknownhosts ipqos \
     kbdinteractivedevices *keepalive log* macs nohostauthenticationforlocalhost numberofpasswordprompts \
     obscurekeystroketiming permitremoteopen preferredauthentications protocol* rekeylimit requesttty requiredrsasize \
-    revokedhostkeys serveralive* sessiontype stdinnull streamlocal* stricthostkeychecking syslogfacility tag tunnel* \
+    revokedhostkeys serveralive* sessiontype stdinnull streamlocal* syslogfacility tag tunnel* \
     updatehostkeys usekeychain useprivilegedport useroaming verifyhostkeydns versionaddendum visualhostkey \
     warnweakcrypto xauthlocation !prox*";
 
@@ -64,6 +65,7 @@ pub fn resolve(file: &Path, bytes: &[u8], target: &Target) -> Result<HostConfig,
     }
     let mut settings = lookup.settings;
     settings.entry("port".to_owned()).or_insert_with(|| vec![SSH_PORT.to_string()]);
+    settings.entry("globalknownhostsfile".to_owned()).or_insert_with(|| vec![GLOBAL_KNOWN_HOSTS.to_owned()]);
     // Unlike those that OpenSSH prints, these paths still have their tokens.
     let identity_agent = settings.remove("identityagent").and_then(|mut values| values.pop());
     let mut known_hosts_files = settings.remove("userknownhostsfile").unwrap_or_default();
@@ -158,11 +160,15 @@ impl Lookup<'_> {
         let values = match (keyword, lowercase.as_str(), words) {
             _ if is_settled => return Some(()),
             ("proxyjump" | "proxycommand" | "identityfile", "none", [_])
+            | ("stricthostkeychecking", "yes" | "true", [_])
             | ("addressfamily", "any" | "inet" | "inet6", [_])
             | ("identitiesonly" | "proxyusefdpass" | "canonicalizehostname", "no" | "false", [_]) => {
                 vec![lowercase.clone()]
             }
             ("identitiesonly" | "proxyusefdpass", "yes" | "true", [_]) => vec!["yes".to_owned()],
+            // In a block that may not apply, it must not hide a later `yes`.
+            ("stricthostkeychecking" | "globalknownhostsfile", ..) if applies != Applies::Yes => return Some(()),
+            ("stricthostkeychecking" | "globalknownhostsfile", ..) => words.to_vec(),
             ("proxycommand", ..) => vec![rest.to_owned()],
             ("port", _, [port]) => vec![port.parse::<std::num::NonZeroU16>().ok()?.to_string()],
             ("hostname", _, [host]) if !host.replace("%%", "").replace("%h", "").contains('%') => {

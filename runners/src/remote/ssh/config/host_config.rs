@@ -18,6 +18,9 @@ pub struct HostConfig {
     pub identity_agent: Option<String>,
     pub host_key_alias: Option<String>,
     pub known_hosts_files: Vec<String>,
+    pub global_known_hosts_files: Vec<String>,
+    /// `StrictHostKeyChecking yes`.
+    pub is_strict: bool,
 }
 
 #[derive(Debug)]
@@ -59,6 +62,10 @@ impl HostConfig {
                 ("identitiesonly", "yes") => config.identities_only = true,
                 ("hostkeyalias", _) => config.host_key_alias = Some(value.to_owned()),
                 ("userknownhostsfile", _) => config.known_hosts_files = value.split(' ').map(with_user_token).collect(),
+                ("globalknownhostsfile", _) => {
+                    config.global_known_hosts_files.extend(value.split(' ').map(str::to_owned))
+                }
+                ("stricthostkeychecking", "yes" | "true") => config.is_strict = true,
                 _ => {}
             }
         }
