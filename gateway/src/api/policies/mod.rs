@@ -19,7 +19,7 @@ use model::{OwnedPrincipal, Versioned};
 use store::Order;
 
 use super::refuse_system_pack;
-use crate::api::definition_warnings::with_warnings;
+use crate::api::definition_warnings::{findings, with_findings};
 use crate::auth::authorization;
 use crate::http::{
     ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, RouteAccess, Spec,
@@ -78,7 +78,7 @@ impl Handler for CreatePolicy {
         SavedContent::from_policy(&policy).record_author(ctx.services(), &ctx.identity.user).await?;
         ctx.insert(&policy).await?;
         let response = Response::created(&policy)?;
-        Ok(with_warnings(response, &ctx, FileKind::Policy, &policy.pack).await)
+        with_warnings(response, &ctx, &policy).await
     }
 }
 
@@ -108,8 +108,22 @@ impl Handler for UpdatePolicy {
         }
         let policy = ctx.update(Versioned { rev: old.rev, doc }).await?;
         let response = Response::versioned(&policy.doc, &policy)?;
-        Ok(with_warnings(response, &ctx, FileKind::Policy, &policy.pack).await)
+        with_warnings(response, &ctx, &policy).await
     }
+}
+
+/// Adds the findings of validation, and tells an administrator which alerts a freeze would hold.
+async fn with_warnings<T>(response: Response<T>, ctx: &RequestContext, policy: &Policy) -> Result<Response<T>> {
+    let mut lines = findings(ctx, FileKind::Policy, &policy.pack).await;
+    if ctx.identity.is_admin() {
+        let rules = domain::executions::wait::freeze::held_alerts(ctx.services(), policy).await?;
+        lines.extend(rules.iter().map(|rule| {
+            format!(
+                "This window holds the action of the rule {rule}. If it only alerts people, list it under \"exempt\"."
+            )
+        }));
+    }
+    Ok(with_findings(response, lines))
 }
 
 impl Handler for DeletePolicy {

@@ -56,7 +56,7 @@ pub use self::report::{Code, Finding, Report, Severity};
 use self::source::PackSource;
 pub(crate) use self::templates::{EVENT_VARIABLES, PARAMETER_VARIABLES};
 use self::workflows::Workflow;
-pub use self::workflows::workflow_warnings;
+pub use self::workflows::{task_actions, workflow_warnings};
 use crate::builtin;
 use crate::error::blocking;
 use crate::pack_dir::{self, PackDir};

@@ -33,11 +33,16 @@ pub enum Change {
     UnrenderedRetry,
     TrackedRetry,
     UncountedFiring,
+    HeldAlert,
 }
 
 impl Change {
     pub fn describe(self, affected: Vec<String>) -> BehaviorChange {
         let (description, advice) = match self {
+            Self::HeldAlert => (
+                "a freeze holds an action that a failure starts, unless it is known to change nothing",
+                "If the rule's action only alerts people, list it under \"exempt\" in the window's parameters.",
+            ),
             Self::ForbiddenKey => (
                 "a rule fails if it reads a key that its owner may not view",
                 "Grant key_value_pair_view on the key, or have an administrator save the rule.",

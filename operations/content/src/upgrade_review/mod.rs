@@ -12,11 +12,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::upgrade_review::UpgradeReview;
 use budget::Budget;
+use domain::executions::wait::freeze;
 use domain::rendering::pack_config;
 use domain::{DomainError, Result, Services};
 use expr::workflow::each_text;
 use futures::future::BoxFuture;
-use model::{Action, ActionAlias, Pack, Rule};
+use model::{Action, ActionAlias, Pack, Policy, Rule};
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
 
@@ -50,6 +51,11 @@ pub fn review(services: &Services) -> BoxFuture<'_, Result<UpgradeReview>> {
                 let before = Budget::mark();
                 review.pack(&pack.reference).await?;
                 before.refund();
+            }
+        }
+        for policy in services.store.find_all::<Policy>(&Query::all()).await? {
+            for rule in freeze::held_alerts(services, &policy).await? {
+                review.add("rule", &format!("{rule} (window {})", policy.reference), [Change::HeldAlert]);
             }
         }
         review.waiting_workflows();

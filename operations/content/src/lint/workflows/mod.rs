@@ -83,6 +83,14 @@ pub async fn of_action(services: &Services, action: &Action) -> Result<Option<Wo
     Ok(of_action_with(services, action, |_, _| ()).await?.map(|(workflow, ())| workflow))
 }
 
+/// Returns the actions of a workflow's tasks; `None` if they aren't known. Mistral's own actions, such as `std.ssh`, aren't
+/// among the calls of its workflows.
+pub async fn task_actions(services: &Services, action: &Action) -> Result<Option<Vec<String>>> {
+    let found = of_action_with(services, action, |language, _| language).await?;
+    let found = found.filter(|(_, language)| *language != WorkflowLanguage::Mistral);
+    Ok(found.map(|(workflow, _)| workflow.calls.into_iter().map(|call| call.action).collect()))
+}
+
 /// Like [`of_action`], but also returns what `extract` finds in the document.
 pub async fn of_action_with<T: Send + 'static>(
     services: &Services,

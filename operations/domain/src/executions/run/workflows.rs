@@ -3,7 +3,7 @@
 
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
-use model::{Execution, Id, Versioned};
+use model::{Action, Execution, Id, Versioned};
 use serde_json::Value;
 
 use crate::Result;
@@ -40,6 +40,11 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
     /// Deletes a part of the stored state of a completed execution's workflow, unless the workflow continues under
     /// another execution. Returns `true` if there is more to delete.
     async fn delete_state(&self, execution: &Execution) -> Result<bool>;
+
+    /// Returns the actions of a workflow's tasks, as its current definition names them; `None` if they aren't known.
+    async fn task_actions(&self, _workflow: &Action) -> Result<Option<Vec<String>>> {
+        Ok(None)
+    }
 
     /// Returns the errors in an Orquesta definition. A text that isn't a definition at all is `DomainError::Invalid`.
     async fn inspect(&self, definition: &str) -> Result<Vec<WorkflowFault>>;

@@ -5,7 +5,7 @@ pub mod approval;
 pub mod approval_events;
 pub mod approval_settings;
 pub mod choices;
-mod freeze;
+pub mod freeze;
 pub mod hold;
 pub mod inquiry;
 pub mod permits;
