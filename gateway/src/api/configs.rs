@@ -1,16 +1,21 @@
 //! Pack configurations and their schemas.
 
-use api::configs::{Config, ConfigSchema, GetConfig, GetConfigSchema, ListConfigSchemas, ListConfigs, UpdateConfig};
+use api::configs::{
+    Config, ConfigSchema, ConfigUpdateQuery, GetConfig, GetConfigSchema, ListConfigSchemas, ListConfigs, UpdateConfig,
+};
 use api::list::SecretsQuery;
 use auth::Permission;
 use content::checks;
+use domain::Feature;
 use domain::secrets::declared::mask_config;
+use domain::secrets::encrypted_settings;
 use domain::secrets::masking::{Masker, SecretTexts};
 use http::header::IF_MATCH;
 use model::{FormerSecrets, Object, Resource, Versioned};
 use serde_json::Value;
 use store::{Order, Query as Find, StoreExt};
 
+use super::definition_warnings::with_findings;
 use crate::http::{ApiError, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View, etag};
 use crate::routes::routes_of;
 
@@ -49,7 +54,7 @@ impl Handler for UpdateConfig {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Config>> {
         let pack = self.pack.as_str();
         let mut values = Self::body(&ctx)?;
-        let secrets = Self::query(&ctx)?;
+        let ConfigUpdateQuery { encrypt, secrets } = Self::query(&ctx)?;
         let services = ctx.services();
         let Some(schema) = services.store.find_first::<ConfigSchema>(&Find::eq("pack", pack)).await? else {
             let pack = pycompat::str_repr(pack);
@@ -71,6 +76,10 @@ impl Handler for UpdateConfig {
                 ApiError { fault: Masker::new(&hidden).mask_text(&error.fault), ..error }
             },
         )?;
+        let mut warnings = Vec::new();
+        if encrypt || stored.as_ref().is_some_and(|old| old.values.values().any(encrypted_settings::occurs_in)) {
+            warnings.extend(encrypt_secrets(&ctx, &schema, &mut values).await?);
+        }
         let expected = match stored {
             Some(old) => ctx.expected(&ctx.check_preconditions(old)?),
             None if ctx.headers.contains_key(IF_MATCH) => return Err(etag::precondition_failed()),
@@ -78,7 +87,7 @@ impl Handler for UpdateConfig {
         };
         let config = content::configure(services, &schema.pack, values, expected).await?;
         tracing::info!(user = ctx.identity.user, pack, "configuration replaced");
-        Response::versioned(&show(&ctx, config.doc.clone(), secrets).await?, &config)
+        Ok(with_findings(Response::versioned(&show(&ctx, config.doc.clone(), secrets).await?, &config)?, warnings))
     }
 }
 
@@ -99,6 +108,21 @@ impl Handler for GetConfigSchema {
     }
 }
 
+/// Returns a warning if there are secrets that can't be encrypted yet.
+async fn encrypt_secrets(ctx: &RequestContext, schema: &ConfigSchema, values: &mut Object) -> Result<Option<String>> {
+    let services = ctx.services();
+    let former = services.store.read::<FormerSecrets>(FormerSecrets::id_of_config(&schema.pack)).await?;
+    let masked = mask_config(Some(schema), former.as_deref(), values);
+    let Some(crypto) = services.crypto.as_ref().filter(|_| services.supports(Feature::ENCRYPTED_SETTINGS)) else {
+        let warning = "The secrets aren't encrypted yet. Save the configuration again when all nodes are upgraded.";
+        return Ok((masked != *values).then(|| warning.to_owned()));
+    };
+    for (name, value) in values {
+        encrypted_settings::encrypt(crypto, &schema.pack, value, masked.get(name).unwrap_or(&Value::Null))?;
+    }
+    Ok(None)
+}
+
 fn into_object(values: Value) -> Object {
     match values {
         Value::Object(values) => values,
@@ -110,6 +134,8 @@ fn into_object(values: Value) -> Object {
 async fn show(ctx: &RequestContext, mut config: Config, secrets: SecretsQuery) -> Result<Config> {
     if !ctx.shows_secrets(secrets) && ctx.services().settings.mask_secrets {
         config.values = masked(ctx, &config).await?;
+    } else {
+        config.values = encrypted_settings::decrypt_all(ctx.services(), &config.pack, config.values);
     }
     Ok(config)
 }

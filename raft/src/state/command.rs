@@ -23,7 +23,8 @@ use super::{NodeId, Secret};
 /// * 7: no new command. From here on, all nodes apply the flow control of rules, the settings of webhooks, and approvals.
 /// * 8: no new command. From here on, all nodes read and apply what release 0.3.0 stores.
 /// * 9: no new command. From here on, all nodes read and apply what release 0.4.0 stores.
-pub const COMMAND_VERSION: u16 = 9;
+/// * 10: no new command. From here on, all nodes read and apply what release 0.5.0 stores.
+pub const COMMAND_VERSION: u16 = 10;
 
 /// A change of the [`State`](super::State). Every command can be repeated safely.
 ///

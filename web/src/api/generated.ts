@@ -9923,6 +9923,8 @@ export interface operations {
     put_configs_pack: {
         parameters: {
             query?: {
+                /** @description Encrypt the secret settings, in the database and in the configuration's file. Later requests then do so too. */
+                encrypt?: boolean;
                 /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
                 show_secrets?: boolean;
             };
@@ -11443,6 +11445,8 @@ export interface operations {
                      * @description The pack's edition; 1 by default.
                      */
                     edition?: number | null;
+                    /** @description Limits the tokens of the pack's code to its own datastore keys. By default, they have all rights of their user. */
+                    least_permissions?: boolean | null;
                 };
             };
         };

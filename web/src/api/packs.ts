@@ -3,7 +3,7 @@ import { orMissing } from "./missing.ts";
 import { request, requestAll, requestText, send } from "./request.ts";
 import type { Body } from "./routes.ts";
 import { type Schemas, schemasOf } from "./schemas.ts";
-import { reportWarnings } from "./warnings.ts";
+import { reportWarnings, warningsIn } from "./warnings.ts";
 
 const SUMMARY = ["ref", "name", "description", "version", "author"] as const;
 
@@ -169,9 +169,10 @@ export async function changeConfig(
   ref: string,
   values: Record<string, unknown>,
   version: string | null,
-): Promise<void> {
+): Promise<string[]> {
   const headers: Record<string, string> = version ? { "If-Match": version } : { "If-None-Match": "*" };
-  await request("PUT /api/v1/configs/{pack}", { path: { pack: ref }, body: values, headers });
+  const options = { path: { pack: ref }, query: { encrypt: true }, body: values, headers };
+  return warningsIn((await send("PUT /api/v1/configs/{pack}", options)).headers);
 }
 
 /** What other packs have that uses a pack, by ref. */

@@ -23,7 +23,7 @@ const SECRET_REFERENCE = `\${secret:vault:secret/jira#token}`;
 export function Configuration({ pack }: { pack: string }): ReactNode {
   const config = useQuery(configQuery(pack));
   const canChange = useCanForPack("pack_config", pack);
-  const [isSaved, setSaved] = useState(false);
+  const [warnings, setWarnings] = useState<string[]>();
   const fault = blockingError(config);
   if (fault) return <Failure error={fault} retry={config.refetch} />;
   if (!config.data) return <Skeleton />;
@@ -32,8 +32,8 @@ export function Configuration({ pack }: { pack: string }): ReactNode {
   if (!canChange) return <JsonTree value={stored.values} path="config_context" />;
   return (
     <>
-      <Form key={stored.version} pack={pack} schema={schema} stored={stored} onSaved={() => setSaved(true)} />
-      {isSaved && <p role="status">Saved. New executions use this configuration.</p>}
+      <Form key={stored.version} pack={pack} schema={schema} stored={stored} onSaved={setWarnings} />
+      {warnings && <p role="status">Saved. New executions use this configuration. {warnings.join(" ")}</p>}
     </>
   );
 }
@@ -42,7 +42,7 @@ interface FormProps {
   pack: string;
   schema: Schemas;
   stored: PackConfig;
-  onSaved: () => void;
+  onSaved: (warnings: string[]) => void;
 }
 
 function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
@@ -57,8 +57,8 @@ function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
   const saving = useMutation({
     mutationFn: ({ values, version }: { values: Record<string, unknown>; version: string | null }) =>
       changeConfig(pack, { ...kept, ...values }, version),
-    onSuccess: () => {
-      onSaved();
+    onSuccess: warnings => {
+      onSaved(warnings);
       void client.invalidateQueries(packSetupsQuery);
       return reload();
     },
@@ -88,8 +88,9 @@ function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
         )}
       />
       <p className="quiet-text">
-        A value can be an expression such as <code>{"{{ st2kv.system.token | decrypt_kv }}"}</code>, or a
-        reference to an external secret such as <code>{SECRET_REFERENCE}</code>.
+        Secrets are encrypted when you save them. A value can also name a datastore key, as in{" "}
+        <code>{"{{ st2kv.system.token }}"}</code>, or an external secret, as in{" "}
+        <code>{SECRET_REFERENCE}</code>.
       </p>
       {isOvertaken(saving.error) && (
         <Conflict

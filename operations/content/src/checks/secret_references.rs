@@ -1,6 +1,7 @@
 //! References to external secrets in configurations.
 
 use domain::Result;
+use domain::secrets::encrypted_settings;
 use domain::secrets::external_secrets::{has_reference, reference, references_in};
 use expr::params::has_template;
 use model::Object;
@@ -8,9 +9,14 @@ use serde_json::{Value, json};
 
 use super::invalid;
 
-/// Checks the references in a value, and changes its schema so that it accepts them in place of any type.
+fn is_opaque(value: &Value) -> bool {
+    has_reference(value) || encrypted_settings::occurs_in(value)
+}
+
+/// Checks the references in a value, and changes its schema so that it accepts them, and encrypted values, in place of any
+/// type.
 pub(super) fn accept_references(schema: &mut Value, value: &Value) -> Result<()> {
-    if !has_reference(value) {
+    if !is_opaque(value) {
         return Ok(());
     }
     references_in([value])?;
@@ -19,7 +25,7 @@ pub(super) fn accept_references(schema: &mut Value, value: &Value) -> Result<()>
     }
     match value {
         Value::Object(members) if schema.is_object() => {
-            for (name, member) in members.iter().filter(|(_, member)| has_reference(member)) {
+            for (name, member) in members.iter().filter(|(_, member)| is_opaque(member)) {
                 if let Some(property) = schema.get_mut("properties").and_then(|known| known.get_mut(name)) {
                     accept_references(property, member)?;
                     continue;

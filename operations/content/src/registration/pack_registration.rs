@@ -35,6 +35,8 @@ pub struct PackRegistration<'a> {
     pub overrides: Result<Overrides>,
     pub teams: Arc<Teams>,
     pub runners: HashMap<String, RunnerType>,
+    /// The services that the pack was read with. Those of a transaction have no keys.
+    pub key_holder: &'a Services,
     /// The only kinds of resources that are registered; `None` means all.
     pub kinds: Option<&'a [Kind]>,
     /// Paths of the only files whose resources are registered; `None` means all.
@@ -79,6 +81,7 @@ impl<'a> PackRegistration<'a> {
             trigger_locks: TriggerLocks::default(),
             strict: false,
             dry: true,
+            key_holder: services,
         })
     }
 
@@ -442,6 +445,10 @@ impl<'a> PackRegistration<'a> {
             _ => Object::new(),
         };
         let values = checks::config_values(&schema, content, self.name(), &file.path)?;
+        // A copy from before a key rotation must not replace values that work.
+        for (name, value) in &values {
+            domain::secrets::encrypted_settings::decrypt(self.key_holder, self.name(), name, value.clone())?;
+        }
         let config = Config { id: Id::fresh(self.services.now()), pack: self.name().to_owned(), values };
         self.store(file, Query::eq("pack", self.name()), config.clone(), self.dry).await?;
         if !self.dry {

@@ -11,6 +11,7 @@ use super::fixed_settings::{FixedSettings, with_secrets};
 use crate::access::acting::principal_of_pack;
 use crate::datastore::DatastoreCaller;
 use crate::secrets::declared::mask_config;
+use crate::secrets::encrypted_settings;
 use crate::secrets::external_secrets::{
     FetchError, References, SecretValues, contains_placeholder, has_reference, references_in,
 };
@@ -320,7 +321,7 @@ fn render<'a>(at: &'a Place<'a>, path: String, value: Value, schema: Value) -> B
                 Ok(Value::Array(rendered))
             }
             Value::String(text) if text.contains("{{") || text.contains("{%") => leaf(at, &path, &text, &schema).await,
-            other => Ok(other),
+            other => encrypted_settings::decrypt(at.services, at.pack, &path, other),
         }
     })
 }

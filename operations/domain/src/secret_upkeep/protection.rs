@@ -4,10 +4,11 @@
 pub use api::keys::SecretsCursor as Position;
 use api::keys::SecretsKind as Kind;
 use futures::future::try_join_all;
-use model::{Execution, Id, KeyValue, ProviderAccess, Resource, Token, User, Versioned};
+use model::{Config, Execution, Id, KeyValue, ProviderAccess, Resource, Token, User, Versioned};
 use store::{Batch, Fence, Query, StoreError, StoreExt};
 
 use crate::executions::record::secrets;
+use crate::secrets::encrypted_settings;
 use crate::secrets::masking::SecretTexts;
 use crate::{Feature, Services};
 
@@ -35,7 +36,9 @@ pub async fn protect_page(services: &Services, from: Position, fence: Option<&Fe
         Kind::Keys => {
             let found = page::<KeyValue>(services, from.after).await?;
             let changed = found.iter().filter_map(|pair| protected_pair(services, pair)).collect();
-            replace(services, from, Some(Kind::Users), &found, changed, fence).await
+            let page = replace(services, from, Some(Kind::Users), &found, changed, fence).await?;
+            let configs = if from.after.is_none() { protect_configs(services, fence).await? } else { 0 };
+            Ok(Page { changed: page.changed + configs, ..page })
         }
         Kind::Users => {
             let found = page::<User>(services, from.after).await?;
@@ -87,6 +90,25 @@ async fn write<T: Resource>(
         Err(error) if error.is_stale() => Ok(()),
         written => written.map(drop),
     }
+}
+
+/// Returns the number of changed configurations. There is one for each pack, so they need no pages of their own.
+async fn protect_configs(services: &Services, fence: Option<&Fence>) -> Result<u64, StoreError> {
+    let Some(crypto) = &services.crypto else { return Ok(0) };
+    let mut changed = 0;
+    for former in services.store.find_all::<Config>(&Query::all()).await? {
+        let mut config = former.clone();
+        if let Err(error) =
+            config.doc.values.values_mut().try_for_each(|value| encrypted_settings::renew(crypto, value))
+        {
+            tracing::warn!(pack = config.pack, %error, "can't encrypt the pack's settings");
+        } else if config.values != former.values {
+            write(services, &config, fence).await?;
+            services.publish_change::<Config>(config.id);
+            changed += 1;
+        }
+    }
+    Ok(changed)
 }
 
 fn protected_token(services: &Services, token: &Versioned<Token>) -> Option<Versioned<Token>> {

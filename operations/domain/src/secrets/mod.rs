@@ -2,6 +2,7 @@
 
 pub mod crypto;
 pub mod declared;
+pub mod encrypted_settings;
 pub mod external_secrets;
 pub mod former_secrets;
 pub(crate) mod hidden_parts;
