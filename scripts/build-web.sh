@@ -13,7 +13,8 @@ if ! has_node; then
 fi
 ../scripts/build-manual.sh
 built=dist/ui/index.html
-changed=$(find src build index.html package-lock.json ./*.ts ./*.json -newer "$built" -print -quit 2>/dev/null || echo all)
+changed=$(find src build index.html package-lock.json ./*.ts ./*.json ../operations/content/src/*.regex \
+    -newer "$built" -print -quit 2>/dev/null || echo all)
 [ -n "$changed" ] || exit 0
 install_modules
 # The checks of a build run after its files are written: none of a failed one may stay for the next `cargo build`.

@@ -13,7 +13,6 @@ const MAX_JOBS: usize = 1000;
 /// A longer comment is more likely about the file than about the job below it.
 const MAX_DESCRIPTION_LINES: usize = 3;
 const DEFAULT_VARIABLES: [(&str, &str); 2] = [("PATH", "/usr/bin:/bin"), ("SHELL", "/bin/sh")];
-const SECRET_WORDS: [&str; 5] = ["PASS", "_PWD", "SECRET", "TOKEN", "KEY"];
 
 pub struct Job {
     pub name: String,
@@ -101,7 +100,7 @@ impl<'a> Reader<'a> {
                 return Ok(());
             }
             "TZ" => self.warn("as in cron, TZ applies to the commands but not to their schedules; see --timezone"),
-            _ if SECRET_WORDS.iter().any(|word| name.to_ascii_uppercase().contains(word)) => {
+            _ if content::secret_names::suggests_secret(name) => {
                 self.warn(&format!("{name} looks like a secret, and everyone who may view the pack can read it"));
             }
             _ if value.contains('$') || value.starts_with('~') => {

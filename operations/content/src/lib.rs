@@ -25,6 +25,7 @@ mod read;
 pub mod registration;
 pub mod revisions;
 pub mod script_actions;
+pub mod secret_names;
 pub mod system_user;
 pub mod upgrade_review;
 

@@ -51,3 +51,7 @@ it("suggests no name that a runner has taken", () => {
     expect(findInputs(`p.add_argument("--${name}")`)[0]?.name).toBe(`target_${name}`);
   }
 });
+
+it("suggests abbreviated passwords as secrets", () => {
+  expect(found("echo $DB_PASS $BYPASS")).toEqual(["$DB_PASS db_pass secret", "$BYPASS bypass string"]);
+});

@@ -1,3 +1,4 @@
+import secretNames from "../../../operations/content/src/secret_names.regex?raw";
 import type { ScriptParameter } from "../api/generated.ts";
 import { nameFrom } from "./draft.ts";
 
@@ -6,7 +7,7 @@ type Input = Partial<ScriptParameter>;
 const MAX_INPUTS = 12;
 const SYSTEM =
   /^(HOME|HOSTNAME|PATH|PWD|USER|SHELL|E?UID|RANDOM|SECONDS|LINENO|OPT(ARG|IND)|NF|(BASH|ST2|SQUALL)_.*)$/;
-const SECRET = /password|secret|token|api_?key/i;
+const SECRET = new RegExp(secretNames.trim(), "i");
 /** The parameters of the local and the remote runner, and the variables of templates. */
 const RESERVED =
   `bastion_host content_version cwd debug dir env hosts kwarg_op parallel passphrase password port

@@ -12,6 +12,7 @@ use super::script::Script;
 use super::settings::setting_template;
 use super::{filled, is_identifier, is_word, title_from};
 use crate::lint::{EVENT_VARIABLES, PARAMETER_VARIABLES};
+use crate::secret_names::suggests_secret;
 
 /// Variables that shells, interpreters or sudo set, drop or obey. Through some, a caller could run other code.
 const SYSTEM_VARIABLES: &str = "_ BASH BASHOPTS BASHPID CDPATH ENV EUID FPATH GCONV_PATH GLIBC_TUNABLES GLOBIGNORE GROUPS \
@@ -43,6 +44,14 @@ pub fn schemas(parameters: &[ScriptParameter], runner: &Object, script: &Script,
             if taken.insert(passing, field("passed_as")).is_some() {
                 problems.error(&field("passed_as"), "Another parameter is already passed this way.");
             }
+        }
+        if parameter.kind == ScriptParameterType::String
+            && parameter.choices.is_empty()
+            && (suggests_secret(&parameter.name) || suggests_secret(way))
+        {
+            let advice = "This looks like a secret, and would be readable in every execution. Choose the type secret, and \
+                          let the script read it from a variable.";
+            problems.warn(&field("passed_as"), advice);
         }
         schemas.insert(parameter.name.clone(), schema);
     }
