@@ -169,15 +169,16 @@ impl Client {
             ClientError::ConnectionLost(_) => "lost the connection to",
         };
         let cause = error.root_cause().unwrap_or(&error);
-        let hint = match error.is_connect() {
-            // The TLS library's error arrives as an I/O error, of which only the text tells the cause.
-            true if cause.to_string().contains("UnknownIssuer") => {
-                "\nPass the certificate of its authority with --cacert FILE.".to_owned()
+        let cause = match tls::rejection(cause) {
+            Some(tls::TrustError::Untrusted) => {
+                "its certificate has an unknown issuer\nPass the certificate of its authority with --cacert FILE."
+                    .to_owned()
             }
-            true => format!("\nIs it running there? {hint}"),
-            false => String::new(),
+            Some(reason) => reason.to_string(),
+            None if error.is_connect() => format!("{cause}\nIs it running there? {hint}"),
+            None => cause.to_string(),
         };
-        Error::Unreachable(format!("{what} the {name} service at {url}: {cause}{hint}"))
+        Error::Unreachable(format!("{what} the {name} service at {url}: {cause}"))
     }
 
     /// Returns the name of a service, what names its URL, and the URL.

@@ -31,7 +31,6 @@ pub mod runner;
 pub mod sdk;
 pub mod shell;
 pub mod stop;
-mod tls;
 mod waits;
 #[cfg_attr(not(feature = "winrm"), path = "winrm/left_out.rs")]
 pub mod winrm;

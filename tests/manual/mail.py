@@ -45,7 +45,7 @@ def install_server() -> Path:
 
 def write_certificates(directory: Path) -> None:
     request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
-    extensions = "-addext subjectAltName=DNS:localhost -addext basicConstraints=CA:FALSE"
+    extensions = "-addext subjectAltName=DNS:localhost"
     for options in (
         "-subj /CN=authority -keyout ca.key -out ca.pem",
         f"-subj /CN=localhost -keyout key.pem -out cert.pem -CA ca.pem -CAkey ca.key {extensions}",

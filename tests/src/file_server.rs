@@ -31,6 +31,20 @@ pub fn serve_tls(root: PathBuf, authority: &Path) -> Result<String> {
     std::fs::write(authority, issuer.pem())?;
     let key = KeyPair::generate()?;
     let certificate = CertificateParams::new(vec!["127.0.0.1".to_owned()])?.signed_by(&key, &issuer)?;
+    serve_with(root, &certificate, &key)
+}
+
+/// Like [`serve_tls`], with a certificate that is its own authority, as `openssl req -x509` makes it.
+pub fn serve_self_signed(root: PathBuf, file: &Path) -> Result<String> {
+    let (mut params, key) = (CertificateParams::new(vec!["127.0.0.1".to_owned()])?, KeyPair::generate()?);
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    params.distinguished_name.push(rcgen::DnType::CommonName, file.display().to_string());
+    let certificate = params.self_signed(&key)?;
+    std::fs::write(file, certificate.pem())?;
+    serve_with(root, &certificate, &key)
+}
+
+fn serve_with(root: PathBuf, certificate: &rcgen::Certificate, key: &KeyPair) -> Result<String> {
     let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()

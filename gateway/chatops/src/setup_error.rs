@@ -12,5 +12,7 @@ pub enum SetupError {
     #[error(transparent)]
     ServiceClient(#[from] reqwest::Error),
     #[error(transparent)]
+    Tls(#[from] std::io::Error),
+    #[error(transparent)]
     ApiClient(#[from] api_client::SetupError),
 }

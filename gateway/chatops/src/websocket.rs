@@ -10,6 +10,7 @@ use reqwest::header::{CONNECTION, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, SEC_W
 use reqwest::{StatusCode, Upgraded};
 use serde_json::Value;
 use sha1::{Digest, Sha1};
+use tls::{Tls, Trust};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::timeout;
 use tokio_tungstenite::WebSocketStream;
@@ -38,8 +39,9 @@ impl WebSocket {
     pub async fn connect(url: &str, token: Option<&str>) -> Result<Self, SendError> {
         let url = url.strip_prefix("ws").map_or_else(|| url.to_owned(), |rest| format!("http{rest}"));
         let key = STANDARD.encode(rand::random::<[u8; 16]>());
+        let tls = tokio::task::spawn_blocking(|| Tls::new(Trust::Machine(None))).await.map_err(SendError::transient)?;
         // HTTP/2 has no upgrades.
-        let client = reqwest::Client::builder().http1_only().connect_timeout(CONNECT_TIMEOUT).build();
+        let client = tls.map_err(SendError::transient)?.http1_client().connect_timeout(CONNECT_TIMEOUT).build();
         let mut request = client.map_err(SendError::transient)?.get(url);
         for (name, value) in [
             (CONNECTION, "Upgrade"),

@@ -71,6 +71,8 @@ pub enum ExporterError {
     #[error("{0}")]
     ClientSetup(reqwest::Error),
     #[error("{0}")]
+    Tls(std::io::Error),
+    #[error("{0}")]
     InvalidUrl(reqwest::Error),
     #[error("the address must begin with http:// or https://")]
     UnsupportedScheme,
@@ -87,7 +89,8 @@ impl Exporter {
     ) -> Result<(Self, SpanQueue), ExporterError> {
         let base = endpoint.trim_end_matches('/');
         let url = if base.ends_with("/v1/traces") { base.to_owned() } else { format!("{base}/v1/traces") };
-        let client = reqwest::Client::builder().timeout(REQUEST_TIMEOUT).build().map_err(ExporterError::ClientSetup)?;
+        let client = tls::Tls::new(tls::Trust::Machine(None)).map_err(ExporterError::Tls)?.http_client();
+        let client = client.timeout(REQUEST_TIMEOUT).build().map_err(ExporterError::ClientSetup)?;
         // Checks the address now rather than when the first spans are sent.
         let parsed = client.post(&url).build().map_err(|error| ExporterError::InvalidUrl(error.without_url()))?;
         if !matches!(parsed.url().scheme(), "http" | "https") {

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use reqwest::header::{HeaderMap, RETRY_AFTER};
 use reqwest::redirect::Policy;
-use reqwest::{Client, ClientBuilder, StatusCode};
+use reqwest::{ClientBuilder, StatusCode};
 
 use crate::SendError;
 
@@ -14,15 +14,15 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 const DEFAULT_RETRY_AFTER: Duration = Duration::from_secs(1);
 pub(crate) const MAX_RETRY_AFTER: Duration = Duration::from_secs(3600);
 
-pub fn client() -> ClientBuilder {
+pub fn client(tls: tls::Tls) -> ClientBuilder {
     // A redirected POST would arrive without its message.
-    Client::builder().timeout(REQUEST_TIMEOUT).redirect(Policy::none())
+    tls.http_client().timeout(REQUEST_TIMEOUT).redirect(Policy::none())
 }
 
 /// Returns the error of a request without the address, which may contain a secret, and with its cause.
 pub fn failed(error: reqwest::Error) -> SendError {
     let error = error.without_url();
-    let cause = std::iter::successors(error.source(), |&cause| cause.source()).last();
+    let cause = error.source().map(tls::describe);
     SendError::Transient(cause.map_or_else(|| error.to_string(), |cause| format!("{error}: {cause}")))
 }
 

@@ -25,7 +25,6 @@ use url::Url;
 use super::activity::{ActivityMonitor, MonitoredStream};
 use super::proxy::{Protocol, ProxyServer};
 use super::{CallError, socks};
-use crate::tls;
 
 #[derive(Debug, Clone, Default)]
 pub struct ConnectOptions {
@@ -117,7 +116,12 @@ impl Connector {
         let kept = if verify { &self.checking } else { &self.trusting };
         let config = match &mut *kept.lock().await {
             Some(config) => config.clone(),
-            empty => empty.insert(tls::client_config(verify).await?).clone(),
+            empty => {
+                let trust = if verify { tls::Trust::Requests } else { tls::Trust::Unverified };
+                let read =
+                    tokio::task::spawn_blocking(move || tls::Tls::new(trust)).await.map_err(std::io::Error::from)?;
+                empty.insert(read?.into_config()).clone()
+            }
         };
         let name = ServerName::try_from(host.to_owned());
         let name = name.map_err(|_| CallError::Failed(format!("\"{host}\" is not a valid host name")))?;

@@ -146,3 +146,29 @@ async fn retry_needs_the_route_and_skips_a_decided_approval() -> Result<()> {
     assert_eq!(receiver.next().await?.body["subject"], "Later");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn routes_trust_the_servers_that_core_http_trusts() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let file = |name: &str| dir.path().join(name);
+    let serve = |name: &str| e2e::file_server::serve_self_signed(dir.path().to_owned(), &file(name));
+    let (in_bundle, on_machine, other) = (serve("bundle")?, serve("machine")?, serve("other")?);
+    let env = [("REQUESTS_CA_BUNDLE", "bundle"), ("SSL_CERT_FILE", "machine")];
+    let bed = Bed::start(NodeOptions {
+        env: env.map(|(name, value)| (name.to_owned(), file(value).display().to_string())).into(),
+    })
+    .await?;
+    let routes = json!({
+        "bundle": {"url": in_bundle}, "machine": {"url": on_machine}, "named": {"url": other, "ca_cert": file("other")},
+        "unknown": {"url": other},
+    });
+    bed.set_routes("webhook", routes).await?;
+    assert_eq!(bed.run("core.http", json!({"url": in_bundle})).await?["result"]["status_code"], 404);
+    for (route, expected) in
+        [("bundle", "404"), ("machine", "404"), ("named", "404"), ("unknown", "doesn't trust the certificate's issuer")]
+    {
+        let answer = bed.test(&format!("ops.{route}")).await?;
+        assert!(answer.contains(expected), "{route}: {answer}");
+    }
+    Ok(())
+}

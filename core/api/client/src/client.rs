@@ -5,9 +5,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use api::{Endpoint, EventStream, Raw};
+use reqwest::RequestBuilder;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderValue, IF_MATCH};
-use reqwest::{Certificate, RequestBuilder};
 use serde::de::DeserializeOwned;
+use tls::{Tls, Trust};
 
 use crate::{
     AnyRequest, ClientError, Credential, Download, Events, IntoRequest, Login, Options, Rejection, Response,
@@ -34,9 +35,12 @@ impl fmt::Debug for Client {
 impl Client {
     /// Creates a client. It reads the file of [`Verify::Bundle`], and connects to nothing yet.
     pub fn new(urls: ServiceUrls, options: Options) -> Result<Self, SetupError> {
-        // Fails only if a provider is set already, which is fine.
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let mut builder = reqwest::Client::builder().tcp_nodelay(true);
+        let tls = match &options.verify {
+            Verify::System => Tls::new(Trust::Machine(None)).map_err(SetupError::Tls)?,
+            Verify::Off => Tls::new(Trust::Unverified).map_err(SetupError::Tls)?,
+            Verify::Bundle(path) => read_bundle(path)?,
+        };
+        let mut builder = tls.http_client().tcp_nodelay(true);
         if let Some(timeout) = options.connect_timeout {
             builder = builder.connect_timeout(timeout);
         }
@@ -49,11 +53,6 @@ impl Client {
         if let Some(socket) = options.socket {
             builder = builder.unix_socket(socket);
         }
-        builder = match &options.verify {
-            Verify::System => builder,
-            Verify::Off => builder.tls_danger_accept_invalid_certs(true),
-            Verify::Bundle(path) => builder.tls_certs_only(read_bundle(path)?),
-        };
         let http = builder.build().map_err(SetupError::Http)?;
         Ok(Self { http, urls, request_timeout: options.request_timeout, proxy_login: options.proxy_login })
     }
@@ -174,10 +173,9 @@ async fn accepted(builder: RequestBuilder) -> Result<reqwest::Response, ClientEr
     Err(ClientError::Rejected(Box::new(Rejection::new(status, body))))
 }
 
-fn read_bundle(path: &Path) -> Result<Vec<Certificate>, SetupError> {
-    let wrong = |reason: String| SetupError::Bundle { path: path.to_owned(), reason };
-    let pem = std::fs::read(path).map_err(|error| wrong(error.to_string()))?;
-    Certificate::from_pem_bundle(&pem).map_err(|error| wrong(error.to_string()))
+fn read_bundle(path: &Path) -> Result<Tls, SetupError> {
+    let tls = std::fs::read(path).and_then(|pem| Tls::new(Trust::Only(&pem)));
+    tls.map_err(|error| SetupError::Bundle { path: path.to_owned(), reason: error.to_string() })
 }
 
 #[cfg(test)]

@@ -15,6 +15,8 @@ pub enum SetupError {
     Bundle { path: PathBuf, reason: String },
     #[error("cannot set up HTTP: {0}")]
     Http(reqwest::Error),
+    #[error("cannot set up TLS: {0}")]
+    Tls(std::io::Error),
 }
 
 /// Reason why a request has no result. The texts don't contain the URL, which may have a password or a token in it.

@@ -22,7 +22,7 @@ use crate::setup_error::SetupError;
 const ANY_CHANNEL: &str = "*";
 
 pub fn open(kind: ServiceKind, options: &ChatOptions) -> Result<Arc<dyn ChatService>, SetupError> {
-    let client = outbox::http::client().build()?;
+    let client = outbox::http::client(tls::Tls::new(tls::Trust::Machine(None))?).build()?;
     let secret = |name: &'static str, secret: &Option<Secret>| secret.clone().ok_or(SetupError::MissingOption(name));
     let token = || secret("chatops.token", &options.token);
     let prefix = options.prefix.clone();

@@ -3,8 +3,9 @@
 
 use anyhow::{Context, Result};
 use model::cluster::members::{Member, MemberFault, MemberSet, PROBE_TIMEOUT};
+use reqwest::Client;
 use reqwest::redirect::Policy;
-use reqwest::{Certificate, Client};
+use tls::{Tls, Trust};
 use tokio::task::JoinSet;
 use url::Url;
 
@@ -23,14 +24,13 @@ impl Etcd {
         if health_urls.is_empty() {
             return Ok(None);
         }
-        let mut client = Client::builder().no_proxy().redirect(Policy::none()).timeout(PROBE_TIMEOUT);
-        if health_urls.iter().all(|url| url.scheme() == "http") {
-            // The host may have no authorities to load.
-            client = client.tls_certs_only([]);
-        } else if let Some(path) = &config.workflow.tls.ca_file {
-            let pem = std::fs::read(path).with_context(|| config.key("workflow.tls.ca_file"))?;
-            client = client.tls_certs_only(Certificate::from_pem_bundle(&pem)?);
-        }
+        let has_tls = health_urls.iter().any(|url| url.scheme() != "http");
+        let tls = match config.workflow.tls.ca_file.as_ref().filter(|_| has_tls) {
+            Some(path) => std::fs::read(path).and_then(|pem| Tls::new(Trust::Only(&pem))),
+            None => Tls::new(Trust::Machine(None)),
+        };
+        let client = tls.with_context(|| config.key("workflow.tls.ca_file"))?.http_client();
+        let client = client.no_proxy().redirect(Policy::none()).timeout(PROBE_TIMEOUT);
         Ok(Some(Self { client: client.build()?, health_urls }))
     }
 
@@ -46,7 +46,7 @@ async fn ask(client: Client, url: Url) -> Member {
         Ok(response) if response.status().is_success() => None,
         Ok(response) => Some(MemberFault::unavailable(format!("its health check returns {}", response.status()))),
         Err(error) if error.is_timeout() => Some(MemberFault::timed_out()),
-        Err(error) => Some(MemberFault::unavailable(anyhow::Error::new(error.without_url()).root_cause())),
+        Err(error) => Some(MemberFault::unavailable(tls::describe(&error.without_url()))),
     };
     Member::new(address, fault)
 }

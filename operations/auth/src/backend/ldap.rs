@@ -8,10 +8,8 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use ldap3::{LdapConnAsync, LdapConnSettings, ResultEntry, Scope, SearchEntry, ldap_escape};
 use model::{ConfigDuration, Secret};
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
-use rustls::{ClientConfig, RootCertStore};
 use serde::{Deserialize, Serialize};
+use tls::{ClientConfig, Tls, Trust};
 
 use super::{AuthBackend, AuthenticatedUser, BackendError, Result};
 
@@ -137,14 +135,7 @@ fn tls_advice(reason: &ldap3::LdapError) -> &'static str {
 
 /// Returns a TLS configuration that trusts the certificates of this file only.
 fn trust(ca_file: &Path) -> Result<Arc<ClientConfig>, Box<dyn std::error::Error>> {
-    let mut roots = RootCertStore::empty();
-    for certificate in CertificateDer::pem_file_iter(ca_file)? {
-        roots.add(certificate?)?;
-    }
-    if roots.is_empty() {
-        return Err("contains no certificate".into());
-    }
-    Ok(Arc::new(ClientConfig::builder().with_root_certificates(roots).with_no_client_auth()))
+    Ok(Tls::new(Trust::Only(&std::fs::read(ca_file)?))?.into_config())
 }
 
 impl LdapBackend {

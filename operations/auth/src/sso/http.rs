@@ -7,6 +7,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use openidconnect::{ErrorResponse, HttpRequest, HttpResponse, RequestTokenError};
+use tls::{Tls, Trust};
 
 use super::SsoError;
 
@@ -26,6 +27,9 @@ pub(super) struct HttpError(String);
 
 impl From<reqwest::Error> for HttpError {
     fn from(error: reqwest::Error) -> Self {
+        if let Some(reason) = tls::rejection(&error) {
+            return Self(format!("{error}: {reason}"));
+        }
         let causes = std::iter::successors(Some(&error as &dyn Error), |&cause| cause.source());
         Self(causes.map(|cause| cause.to_string()).collect::<Vec<_>>().join(": "))
     }
@@ -33,12 +37,9 @@ impl From<reqwest::Error> for HttpError {
 
 impl Http {
     pub(super) fn new(timeout: Duration, ca_file: Option<&Path>) -> Result<Self, Box<dyn Error>> {
-        let mut builder = reqwest::Client::builder().timeout(timeout).redirect(reqwest::redirect::Policy::none());
-        if let Some(file) = ca_file {
-            let roots = reqwest::Certificate::from_pem_bundle(&std::fs::read(file)?)?;
-            builder = builder.tls_certs_merge(roots);
-        }
-        Ok(Self { client: builder.build()? })
+        let pem = ca_file.map(std::fs::read).transpose()?;
+        let builder = Tls::new(Trust::Machine(pem.as_deref()))?.http_client();
+        Ok(Self { client: builder.timeout(timeout).redirect(reqwest::redirect::Policy::none()).build()? })
     }
 
     /// Returns the client as the function that `openidconnect` expects. The future is boxed because the compiler can't

@@ -2,8 +2,9 @@
 
 use domain::Services;
 use domain::rendering::pack_config::pack_config;
-use reqwest::{Certificate, ClientBuilder, NoProxy, Proxy};
+use reqwest::{ClientBuilder, NoProxy, Proxy};
 use serde_json::Value;
+use tls::{Tls, Trust};
 
 /// Returns the settings as environment variables. Proxies in the node's own environment take precedence.
 pub async fn variables(services: &Services, user: &str) -> Result<Vec<(String, String)>, domain::DomainError> {
@@ -32,16 +33,17 @@ pub(super) enum ProxyError {
     InvalidUrl { variable: &'static str, error: reqwest::Error },
     #[error("{file}: {error}")]
     UnreadableBundle { file: String, error: std::io::Error },
-    #[error("{file}: {error}")]
-    InvalidBundle { file: String, error: reqwest::Error },
 }
 
-/// Applies these variables to our own HTTP requests, as git and pip do to theirs.
-pub(super) async fn apply(
-    environment: &[(String, String)],
-    mut builder: ClientBuilder,
-) -> Result<ClientBuilder, ProxyError> {
+/// Starts an HTTP client that obeys these variables, as git and pip do.
+pub(super) async fn http_client(environment: &[(String, String)]) -> Result<ClientBuilder, ProxyError> {
     let value = |name: &str| environment.iter().rev().find(|(other, _)| other == name).map(|(_, value)| value.as_str());
+    let file = value("SSL_CERT_FILE");
+    let path = file.map(str::to_owned);
+    let read = move || Tls::new(Trust::Machine(path.map(std::fs::read).transpose()?.as_deref()));
+    let tls = tokio::task::spawn_blocking(read).await.unwrap_or_else(|error| Err(error.into()));
+    let unreadable = |error| ProxyError::UnreadableBundle { file: file.unwrap_or("TLS").to_owned(), error };
+    let mut builder = tls.map_err(unreadable)?.http_client();
     let without = value("no_proxy").and_then(NoProxy::from_string);
     let proxies =
         [("https_proxy", value("https_proxy").map(Proxy::https)), ("http_proxy", value("http_proxy").map(Proxy::http))];
@@ -50,14 +52,6 @@ pub(super) async fn apply(
             let proxy = proxy.map_err(|error| ProxyError::InvalidUrl { variable: name, error: error.without_url() })?;
             builder = builder.proxy(proxy.no_proxy(without.clone()));
         }
-    }
-    if let Some(file) = value("SSL_CERT_FILE") {
-        let text = tokio::fs::read(file)
-            .await
-            .map_err(|error| ProxyError::UnreadableBundle { file: file.to_owned(), error })?;
-        let roots = Certificate::from_pem_bundle(&text)
-            .map_err(|error| ProxyError::InvalidBundle { file: file.to_owned(), error })?;
-        builder = builder.tls_certs_merge(roots);
     }
     Ok(builder)
 }

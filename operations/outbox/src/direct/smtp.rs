@@ -8,7 +8,7 @@ use std::time::Duration;
 use lettre::Address;
 use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
-use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, CertificateStore, TlsParameters};
 use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, MailParameter};
 use model::outbox::{MailDestination, MailEncryption, MailServer};
@@ -114,11 +114,9 @@ async fn connect(
     ca_cert: Option<String>,
     name: &ClientId,
 ) -> Result<AsyncSmtpConnection, SendError> {
-    let host = server.host.clone();
-    let parameters = move || tls_parameters(host, ca_cert.as_deref());
     let (tls, starttls) = match server.encryption {
-        MailEncryption::Tls => (Some(blocking(parameters).await?), None),
-        MailEncryption::StartTls => (None, Some(blocking(parameters).await?)),
+        MailEncryption::Tls => (Some(handshake_only(&server.host)?), None),
+        MailEncryption::StartTls => (None, Some(handshake_only(&server.host)?)),
         MailEncryption::None => (None, None),
     };
     let address = (server.host.clone(), server.port);
@@ -133,22 +131,28 @@ async fn connect(
         }
         connection.starttls(parameters, name).await.map_err(connection_failed)?;
     }
+    if !matches!(server.encryption, MailEncryption::None) {
+        let trusted = blocking(move || certificates::tls(ca_cert.as_deref())).await?;
+        let verified = trusted.verify(&server.host, connection.certificate_chain().map_err(connection_failed)?);
+        verified.map_err(|error| unreachable(&tls::describe(&error), &error))?;
+    }
     Ok(connection)
 }
 
-/// Blocks while it reads certificates.
-fn tls_parameters(host: String, ca_cert: Option<&str>) -> Result<TlsParameters, SendError> {
-    let mut parameters = TlsParameters::builder(host);
-    if let Some(ca_cert) = ca_cert {
-        let authorities = Certificate::from_pem(&certificates::read(ca_cert)?).map_err(|_| certificates::invalid())?;
-        parameters = parameters.add_root_certificate(authorities);
-    }
+/// lettre takes no verifier. It only checks that the server has the key of its certificate, and [`connect`] verifies that
+/// certificate before anything but the greeting is sent.
+fn handshake_only(host: &str) -> Result<TlsParameters, SendError> {
+    let parameters = TlsParameters::builder(host.to_owned()).certificate_store(CertificateStore::None);
+    let parameters = parameters.dangerous_accept_invalid_certs(true).dangerous_accept_invalid_hostnames(true);
     parameters.build_rustls().map_err(connection_failed)
 }
 
 fn connection_failed(error: Error) -> SendError {
-    let error = describe(&error);
-    SendError::Unavailable(format!("Can't reach the mail server: {error}. {}", certificates::advice(&error)))
+    unreachable(&describe(&error), &error)
+}
+
+fn unreachable(cause: &str, error: &(dyn std::error::Error + 'static)) -> SendError {
+    SendError::Unavailable(format!("Can't reach the mail server: {cause}. {}", certificates::advice(error)))
 }
 
 fn content_refused(error: Error) -> SendError {

@@ -3,7 +3,7 @@
 use model::OutboxMessage;
 use model::outbox::{RouteMessage, WebhookDestination, WebhookFormat, is_loopback};
 use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderName, HeaderValue};
-use reqwest::{Certificate, Client, Response, Url};
+use reqwest::{Client, Response, Url};
 
 use super::{blocking, certificates};
 use crate::{SendError, formats, http};
@@ -29,8 +29,8 @@ pub async fn send(
     let request = blocking(move || client(ca_cert.as_deref())).await?.post(url).json(&body);
     let request = request.header("idempotency-key", message.id.to_string()).headers(headers);
     let response = request.send().await.map_err(|error| {
-        let error = http::failed(error).to_string();
-        SendError::Unavailable(format!("Can't reach the webhook: {error}. {}", certificates::advice(&error)))
+        let advice = certificates::advice(&error);
+        SendError::Unavailable(format!("Can't reach the webhook: {}. {advice}", http::failed(error)))
     })?;
     if response.status().is_success() { Ok(()) } else { Err(rejection(response, can_quote_response).await) }
 }
@@ -57,11 +57,7 @@ fn headers(hook: &WebhookDestination) -> Result<HeaderMap, SendError> {
 
 /// Blocks while it reads certificates.
 fn client(ca_cert: Option<&str>) -> Result<Client, SendError> {
-    let mut client = http::client().user_agent(concat!("Squall/", env!("CARGO_PKG_VERSION")));
-    if let Some(ca_cert) = ca_cert {
-        let found = Certificate::from_pem_bundle(&certificates::read(ca_cert)?).ok().filter(|found| !found.is_empty());
-        client = client.tls_certs_merge(found.ok_or_else(certificates::invalid)?);
-    }
+    let client = http::client(certificates::tls(ca_cert)?).user_agent(concat!("Squall/", env!("CARGO_PKG_VERSION")));
     client.build().map_err(|error| SendError::unavailable(http::failed(error)))
 }
 

@@ -1,23 +1,21 @@
 //! Requests to Vault's HTTP API.
 
-use std::error::Error;
 use std::fmt::Display;
+use std::path::Path;
 
 use model::Secret;
 use reqwest::header::{HeaderMap, HeaderValue};
-use reqwest::{Certificate, Client, RequestBuilder, StatusCode, Url};
+use reqwest::{Client, RequestBuilder, StatusCode, Url};
 use secret_source::{MAX_SECRET_BYTES, SourceError};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use tls::{Tls, Trust};
 
 use crate::{OptionError, VaultOptions};
 
 /// Leaves room for metadata and for the escapes of JSON.
 const MAX_RESPONSE_BYTES: usize = 8 * MAX_SECRET_BYTES;
-
-const AUTHORITY_AS_SERVER: &str = "its certificate is marked as a certificate authority. Give Vault one that isn't, for \
-                                   example from `openssl req -x509 -addext basicConstraints=critical,CA:FALSE`";
 
 #[derive(Debug)]
 pub struct Http {
@@ -72,24 +70,24 @@ impl Http {
             let namespace = HeaderValue::from_str(namespace).map_err(|error| rejected("namespace", error))?;
             headers.insert("x-vault-namespace", namespace);
         }
-        // Fails only if a provider is set already, which is fine.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let read = |file| {
+            std::fs::read(file)
+                .map_err(|error| rejected("ca_file", format!("can't read {}: {error}", Path::display(file))))
+        };
+        let pem = options.ca_file.as_deref().map(read).transpose()?;
+        let tls = Tls::new(pem.as_deref().map_or(Trust::Machine(None), Trust::Only));
+        let tls = tls.map_err(|_| rejected("ca_file", "has no PEM certificate"))?;
         // A redirect would take the token to another server.
-        let mut builder = Client::builder()
+        let mut builder = tls
+            .http_client()
             .timeout(options.timeout)
             .default_headers(headers)
             .redirect(reqwest::redirect::Policy::none());
         if url.scheme() == "http" {
             // A proxy could read the secrets.
-            builder = builder.no_proxy().tls_certs_only([]);
+            builder = builder.no_proxy();
         }
-        if let Some(file) = &options.ca_file {
-            let pem = std::fs::read(file);
-            let pem = pem.map_err(|error| rejected("ca_file", format!("can't read {}: {error}", file.display())))?;
-            let roots = Certificate::from_pem_bundle(&pem).ok().filter(|roots| !roots.is_empty());
-            builder = builder.tls_certs_only(roots.ok_or_else(|| rejected("ca_file", "has no PEM certificate"))?);
-        }
-        let client = builder.build().map_err(|error| rejected("ca_file", root_cause(&error)))?;
+        let client = builder.build().map_err(|error| rejected("ca_file", tls::describe(&error)))?;
         Ok(Self { client, url: url.as_str().trim_end_matches('/').trim_end_matches("/v1").to_owned() })
     }
 
@@ -109,8 +107,7 @@ impl Http {
             request = request.header("x-vault-token", header);
         }
         let unreachable = |error: reqwest::Error| {
-            let cause = root_cause(&error);
-            let cause = if cause.contains("CaUsedAsEndEntity") { AUTHORITY_AS_SERVER } else { &cause };
+            let cause = tls::describe(&error);
             SourceError::Unavailable(format!("Vault at {} is unreachable: {cause}", self.url))
         };
         let mut response = request.send().await.map_err(unreachable)?;
@@ -130,8 +127,4 @@ impl Http {
             _ => format!("Vault is unavailable: {}", reply.reason()),
         }))
     }
-}
-
-fn root_cause(error: &dyn Error) -> String {
-    error.source().map_or_else(|| error.to_string(), root_cause)
 }

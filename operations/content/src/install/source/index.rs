@@ -78,8 +78,9 @@ async fn one(url: &str, environment: &[(String, String)]) -> Result<Object, Inde
 
 async fn download(url: &str, environment: &[(String, String)]) -> Result<Vec<u8>, IndexError> {
     let failed = |error: reqwest::Error| unresponsive(error.without_url());
-    let builder = proxies::apply(environment, reqwest::Client::builder().timeout(TIMEOUT));
-    let client = builder.await.map_err(|error| (IndexErrorKind::Other, error.to_string()))?.build().map_err(failed)?;
+    let builder =
+        proxies::http_client(environment).await.map_err(|error| (IndexErrorKind::Other, error.to_string()))?;
+    let client = builder.timeout(TIMEOUT).build().map_err(failed)?;
     let mut answer = client.get(url).send().await.map_err(failed)?;
     if !answer.status().is_success() {
         return Err(unresponsive(format!("the index returned {}", answer.status())));

@@ -1,5 +1,6 @@
 //! Explanations of failed handshakes. Each says what to change.
 
+use std::error::Error as StdError;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 
@@ -20,8 +21,11 @@ pub enum TrustError {
         "the certificate has no subjectAltName, and its common name doesn't count. Reissue it with a subjectAltName"
     )]
     NoNames,
-    #[error("the certificate is only valid for {0}. Use such a name in the URL, or add this one to its subjectAltName")]
-    OtherNames(String),
+    #[error(
+        "the certificate is not valid for name \"{wanted}\": it is only valid for {named}. Use such a name in the URL, or \
+         add this one to its subjectAltName"
+    )]
+    OtherNames { wanted: String, named: String },
     #[error("a certificate of the server has expired or isn't valid yet. Renew it, or correct the node's clock")]
     Expired,
     #[error("the certificate of the authority \"{0}\" has expired or isn't valid yet. Give the node a current one")]
@@ -53,7 +57,9 @@ impl From<webpki::Error> for TrustError {
         use webpki::Error as Pki;
         match error {
             Pki::UnknownIssuer => Self::Untrusted,
-            Pki::CertNotValidForName(names) => Self::OtherNames(names.presented.join(", ")),
+            Pki::CertNotValidForName(names) => {
+                Self::OtherNames { wanted: names.expected.to_str().into_owned(), named: names.presented.join(", ") }
+            }
             Pki::CertExpired { .. } | Pki::CertNotValidYet { .. } | Pki::InvalidCertValidity => Self::Expired,
             Pki::RequiredEkuNotFoundContext(_) => Self::Purpose,
             Pki::InvalidSignatureForPublicKey
@@ -69,6 +75,24 @@ impl From<TrustError> for Error {
     fn from(error: TrustError) -> Self {
         CertificateError::Other(OtherError(Arc::new(error))).into()
     }
+}
+
+/// Returns the reason, if an error comes from a rejected certificate.
+pub fn rejection<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a TrustError> {
+    if let Some(Error::InvalidCertificate(CertificateError::Other(reason))) = error.downcast_ref() {
+        return reason.0.downcast_ref();
+    }
+    // The `source` of an I/O error skips the error that it wraps.
+    match error.downcast_ref::<io::Error>() {
+        Some(error) => rejection(error.get_ref()?),
+        None => rejection(error.source()?),
+    }
+}
+
+/// Describes the root cause of a failed request.
+pub fn describe(error: &(dyn StdError + 'static)) -> String {
+    let root = std::iter::successors(Some(error), |&cause| cause.source()).last().unwrap_or(error);
+    rejection(error).map_or_else(|| root.to_string(), ToString::to_string)
 }
 
 /// Describes the error of a handshake.
