@@ -10,8 +10,8 @@ use model::Status;
 use runners::RunnerOptions;
 use runners::process::{CgroupParent, GroupLimits, SystemUser};
 use serde_json::json;
+use test_services::cancel;
 use test_support::is_alive;
-use test_support::services::cancel;
 
 /// A user that exists on every machine.
 const USER: &str = "nobody";

@@ -13,7 +13,7 @@ use model::{Claim, Collection, Execution, Id, KeyValue, Resource, Scope, Status}
 use runners::Registry;
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, Write, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 /// Store that drops the responses to the first `left` claims, after applying them.
 #[derive(Debug)]

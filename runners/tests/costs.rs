@@ -9,7 +9,7 @@ use model::{Collection, Id, Status};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use store::{Batch, Document, Query, Result, Store, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 use workflow_state::WorkflowState;
 
 use crate::common::Bed;

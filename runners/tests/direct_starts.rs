@@ -9,7 +9,7 @@ use model::{Execution, Id, Object, Resource, Status};
 use parking_lot::Mutex;
 use serde_json::json;
 use store::{Batch, Result, Store, StoreError, Write, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 use tokio::sync::oneshot;
 
 use crate::common::{Bed, object};

@@ -8,7 +8,7 @@ use libc::{BPF_ABS, BPF_JEQ, BPF_JGE, BPF_JMP, BPF_K, BPF_LD, BPF_RET, BPF_W, EI
 use model::Status;
 use rustix::process::{PidfdFlags, getpid, pidfd_open};
 use serde_json::json;
-use test_support::services::cancel;
+use test_services::cancel;
 
 use crate::common::Bed;
 

@@ -11,7 +11,7 @@ use domain::executions::{enqueue_for_run, update};
 use model::{Execution, Id, Session, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
-use test_support::services::cancel;
+use test_services::cancel;
 
 const ID: &str = "4d1c1a5a-6a0c-4c3c-9d5e-0f3c5a3b6e11";
 

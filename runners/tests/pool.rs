@@ -13,8 +13,8 @@ use runners::Registry;
 use runners::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use serde_json::{Value, json};
 use store::StoreExt;
+use test_services::cancel;
 use test_support::is_alive;
-use test_support::services::cancel;
 use tokio::sync::Notify;
 
 #[tokio::test]

@@ -14,7 +14,7 @@ use proptest::prelude::*;
 use scheduler::{RulesSettings, run_rules_engine};
 use serde_json::{Value, json};
 use store::{Batch, Document, Query, SqliteStore, Store, StoreExt, Write, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 use crate::clock::TestClock;
 use crate::common::{Bench, Role, eventually, holder, object};

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
 use store::{Batch, Store, StoreError, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 use crate::common::eventually;
 

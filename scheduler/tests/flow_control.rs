@@ -15,8 +15,8 @@ use model::{AuditEntry, EnforcementStatus, Execution, Object, Rule, RuleEnforcem
 use scheduler::{RulesSettings, ScheduleSettings, run_notifier, run_rules_engine, run_scheduler};
 use serde_json::{Value, json};
 use store::{Batch, Query, Store, StoreError, StoreExt, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
-use test_support::services::cancel;
+use test_services::cancel;
+use test_services::intercept::{Intercept, Intercepted};
 
 use crate::clock::TestClock;
 use crate::common::{Bench, Role, docs, eventually, holder, object, run_actions};

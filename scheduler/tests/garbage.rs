@@ -19,7 +19,7 @@ use parking_lot::Mutex;
 use scheduler::{GarbageSettings, run_garbage_collector};
 use serde_json::json;
 use store::{Batch, Condition, Document, Order, Query, Store, StoreError, StoreExt, Write};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 

@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use scheduler::{ScheduleSettings, run_scheduler};
 use serde_json::json;
 use store::{Batch, Document, Query, SqliteStore, Store, StoreExt, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 #[derive(Debug, Default)]
 struct Counts {

@@ -20,8 +20,8 @@ use model::{Execution, GrantedPermit, Id, Permit, Policy, Session, Status, Syste
 use scheduler::{RecoverySettings, ScheduleSettings, run_backup_scheduler, run_scheduler};
 use serde_json::json;
 use store::{Query, StoreExt};
+use test_services::cancel;
 use test_support::quick_or_full;
-use test_support::services::cancel;
 use tokio::sync::watch;
 
 /// Random numbers by xorshift\*.

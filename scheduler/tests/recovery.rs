@@ -20,8 +20,8 @@ use scheduler::{
 };
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, Write};
-use test_support::intercept::{Intercept, Intercepted};
-use test_support::services::cancel;
+use test_services::cancel;
+use test_services::intercept::{Intercept, Intercepted};
 use tokio::sync::watch;
 
 type Live = Arc<Mutex<Option<Vec<Session>>>>;

@@ -16,7 +16,7 @@ use model::{Execution, Id, KeyValue, Principal, Resource, Scope, Status, Version
 use scheduler::{ScheduleSettings, run_scheduler};
 use serde_json::json;
 use store::{Batch, Store, StoreExt, Write};
-use test_support::services::cancel;
+use test_services::cancel;
 
 fn scheduler(bench: &Bench) -> Role {
     scheduler_with(bench, ScheduleSettings::default())

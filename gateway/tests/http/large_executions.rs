@@ -10,7 +10,7 @@ use domain::{Parts, Services};
 use model::{Collection, Execution, Id, RuleEnforcement, Status, TriggerInstance};
 use serde_json::{Value, json};
 use store::{Document, Query, Store, StoreExt};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 use super::support::Server;
 

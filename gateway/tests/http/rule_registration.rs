@@ -8,7 +8,7 @@ use domain::{Parts, Services};
 use model::{Collection, Trigger};
 use serde_json::json;
 use store::{Document, Query, Store, StoreExt};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 use super::support::Server;
 

@@ -239,7 +239,7 @@ impl Server {
     }
 
     pub async fn insert<T: Resource>(&self, doc: &T) {
-        test_support::services::insert(&self.services, doc).await;
+        test_services::insert(&self.services, doc).await;
     }
 
     pub async fn user(&self, name: &str) {

@@ -17,8 +17,8 @@ use model::{Action, ApplyRun, Config, Id, KeyValue, Pack, PackOverrides, Resourc
 use serde_json::{Value, json};
 use store::sqlite::SqliteStore;
 use store::{Batch, Query, Store, StoreError, StoreExt, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
-use test_support::services::open_store;
+use test_services::intercept::{Intercept, Intercepted};
+use test_services::open_store;
 use test_support::write;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;

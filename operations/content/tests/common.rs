@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use domain::{Services, Settings};
 use store::Store;
-use test_support::services::single_node;
+use test_services::single_node;
 
 pub fn workspace() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")

@@ -14,7 +14,7 @@ use model::{Action, ActionAlias, ConfigSchema, Object, Policy, Resource, Rule, R
 use reference::without_descriptions;
 use serde_json::Value;
 use store::{Query, StoreExt};
-use test_support::services::open_store;
+use test_services::open_store;
 
 use crate::common::{pack_services, workspace};
 

@@ -17,8 +17,8 @@ use model::{Action, Object, Resource, Rule, Trigger};
 use reference::without_descriptions;
 use serde_json::{Value, json};
 use store::{Batch, Query, Store, StoreError, StoreExt, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
-use test_support::services::open_store;
+use test_services::intercept::{Intercept, Intercepted};
+use test_services::open_store;
 use test_support::write;
 
 use crate::common::{pack_services, workspace};

@@ -16,7 +16,7 @@ use domain::{DomainError, Settings};
 use model::{Action, Claim, Execution, GrantedPermit, Id, Object, RunnerInfo, RunnerType, Status, Versioned};
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
-use test_support::services::cancel;
+use test_services::cancel;
 
 fn holder(session: u64) -> (Claim, RunnerInfo) {
     (Claim { node: "n1".to_owned(), session }, RunnerInfo { hostname: "h".to_owned(), pid: 1 })

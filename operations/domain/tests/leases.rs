@@ -8,7 +8,7 @@ use domain::storage::lease::{Lease, LeaseTerms};
 use domain::{Parts, Rbac, Services, Settings};
 use model::{Clock, Id, PackUpload, SystemClock, Timestamp};
 use store::{Batch, SqliteStore, Store, StoreError, StoreExt, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 /// So long that the time which the test really takes doesn't matter.
 const TTL: Duration = Duration::from_secs(3600);

@@ -13,7 +13,7 @@ use model::{Claim, Collection, Execution, Id, Key, Object, RunnerInfo, Status, V
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, WriteOutcome};
-use test_support::services::cancel;
+use test_services::cancel;
 
 /// A store that records its blobs, and can hide that a commit succeeded.
 #[derive(Debug)]

@@ -10,7 +10,7 @@ use domain::executions::{Outcome, RunningClaims, claim, detach_from_runner, fini
 use model::{Claim, Collection, Execution, Object, Resource, RunnerInfo, Status, Versioned};
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, Write};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 /// Store that counts the executions that are read from it.
 #[derive(Debug)]

@@ -15,7 +15,7 @@ use runners::python_script::interpreter;
 use sensors::{Owned, RespawnOptions, SensorContainer, SensorOptions, SensorStates};
 use serde_json::{Value, json};
 use store::{Batch, Query, Store, StoreExt};
-use test_support::services::{open_store, single_node};
+use test_services::{open_store, single_node};
 use test_support::{Deadline, resources};
 pub use test_support::{is_alive, object};
 use tokio::sync::watch;

@@ -8,7 +8,7 @@ use bus::Change;
 use model::{Collection, Id, SensorState, SensorType, Trigger, TriggerInstance};
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, WriteOutcome};
-use test_support::intercept::{Intercept, Intercepted};
+use test_services::intercept::{Intercept, Intercepted};
 
 use crate::bed::{Bed, LONG, object};
 

@@ -15,8 +15,8 @@ use model::{
 };
 use serde_json::{Value, json};
 use store::StoreExt;
+use test_services::{cancel, open_store, single_node};
 use test_support::resources::{self, runner_type};
-use test_support::services::{cancel, open_store, single_node};
 use tokio::runtime::Handle;
 use workflow::engine::{Begin, ChainLink, ChildExecutionRequest, HostError, LaunchOutcome, StatusReport, WorkflowHost};
 use workflow::orquesta::Document;

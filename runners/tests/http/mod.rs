@@ -8,7 +8,7 @@ use crate::common::Bed;
 use model::Status;
 use serde_json::{Value, json};
 use server::serve;
-use test_support::services::cancel;
+use test_services::cancel;
 
 async fn bed() -> Bed {
     let _ = rustls::crypto::ring::default_provider().install_default();

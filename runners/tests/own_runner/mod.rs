@@ -9,7 +9,7 @@ use domain::Settings;
 use model::Status;
 use runners::Registry;
 use serde_json::json;
-use test_support::services::cancel;
+use test_services::cancel;
 
 const PAGE: &str = include_str!("../../README.md");
 

@@ -19,7 +19,7 @@ use domain::Settings;
 use model::{ConfigDuration, Status};
 use runners::RunnerOptions;
 use serde_json::{Value, json};
-use test_support::services::cancel;
+use test_services::cancel;
 use test_support::sshd::{Sshd, keygen, output};
 
 /// Starts a pool with the action `core.remote`. The file of known hosts is in the sshd's directory.

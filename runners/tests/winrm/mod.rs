@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use crate::common::Bed;
 use model::Status;
 use serde_json::{Value, json};
-use test_support::services::cancel;
+use test_services::cancel;
 
 /// Fake host, and a pool with actions for it.
 struct Lab {

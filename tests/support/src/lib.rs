@@ -5,7 +5,7 @@
 //! | wait for a condition | [`eventually`], [`eventually_within`], [`until`]; [`Deadline`] in a loop of your own |
 //! | choose a size or a seed | [`quick_or_full`], [`seed`] |
 //! | build actions, policies and other resources | [`resources`] |
-//! | get services on a real store, or make the store fail | `services`, `intercept` (feature `services`) |
+//! | get services on a real store, or make the store fail | the crate `test-services` |
 //! | get a database for workflows | `workflows` (feature `workflows`) |
 //! | replay recorded expressions | `expressions` (feature `expressions`) |
 //! | start an SSH server | [`sshd`] |
@@ -15,12 +15,8 @@
 #[cfg(feature = "expressions")]
 pub mod expressions;
 mod host;
-#[cfg(feature = "services")]
-pub mod intercept;
 pub mod resources;
 mod run;
-#[cfg(feature = "services")]
-pub mod services;
 pub mod sshd;
 mod wait;
 #[cfg(feature = "workflows")]

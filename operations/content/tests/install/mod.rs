@@ -22,7 +22,7 @@ use model::{
 };
 use serde_json::{Value, json};
 use store::{Batch, Query, StoreError, StoreExt};
-use test_support::services::open_store;
+use test_services::open_store;
 use test_support::write;
 use tokio_util::sync::CancellationToken;
 

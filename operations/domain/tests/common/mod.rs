@@ -8,9 +8,9 @@ use domain::{Parts, Rbac, Services, Settings, triggers};
 use model::{Execution, Id, TriggerType, Versioned};
 use serde_json::{Value, json};
 use store::{Store, StoreExt};
+use test_services::{insert, open_store, read_execution};
 pub use test_support::object;
 use test_support::resources;
-use test_support::services::{insert, open_store, read_execution};
 
 pub struct Bench {
     pub services: Arc<Services>,

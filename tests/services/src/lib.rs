@@ -1,5 +1,9 @@
 //! Services of a single node on a real SQLite store.
 
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+pub mod intercept;
+
 use std::path::Path;
 use std::sync::Arc;
 
