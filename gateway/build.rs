@@ -6,6 +6,11 @@ use std::path::PathBuf;
 use std::process::Command;
 
 fn main() -> Result<(), Box<dyn Error>> {
+    println!("cargo::rustc-check-cfg=cfg(development)");
+    if let Some(tree) = files::embedded::development_tree() {
+        println!("cargo::rustc-cfg=development\ncargo::rustc-env=WEB_FILES={tree}/web/dist");
+        return Ok(());
+    }
     let repository = PathBuf::from(env::var("CARGO_MANIFEST_DIR")?).join("..").canonicalize()?;
     // `make build` has built the UI before. `cargo install --git` uses a clone of Cargo's own, in which nobody has.
     let is_cargos_clone = repository.ancestors().any(|folder| folder.ends_with("git/checkouts"));

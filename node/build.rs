@@ -5,7 +5,8 @@ use std::path::Path;
 use std::process::Command;
 
 fn main() -> Result<(), Box<dyn Error>> {
-    let suffix = commit().map(|commit| format!(" ({commit})")).unwrap_or_default();
+    let commit = files::embedded::development_tree().map_or_else(commit, |_| Some("development".to_owned()));
+    let suffix = commit.map(|commit| format!(" ({commit})")).unwrap_or_default();
     println!("cargo::rustc-env=LONG_VERSION={}{suffix}", env!("CARGO_PKG_VERSION"));
     files::embedded::list("../packs", |path| path.extension().is_none_or(|extension| extension != "pyc"))
 }

@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 . scripts/mdbook.sh
 built=web/dist/manual
 
-# Compares contents instead of times, because each build makes Cargo link the node again.
+# Compares contents instead of times, because each build makes Cargo link an optimized node again.
 fingerprint() {
     { find docs web/manual web/package-lock.json scripts/mdbook.sh -type f && cat $built/sources; } |
         LC_ALL=C sort -u | xargs -d '\n' sha256sum

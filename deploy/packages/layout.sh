@@ -21,6 +21,10 @@ program "$binaries/st2" "$client$prefix/bin/st2"
 # The commands of StackStorm's administrators.
 install -m 755 "$here"/bin/st2* "$node$prefix/bin/"
 install -D -m 644 -t "$node$prefix/lib/squall" "$here"/bin/*.sh
+# A development build doesn't embed the web UI and the manual. It names the folder in which it looks for them.
+if grep -qF lib/squall/development-web "$binaries/squall"; then
+    cp -R --no-preserve=mode "$here/../../web/dist" "$node$prefix/lib/squall/development-web"
+fi
 
 install -D -m 644 -t "$node$prefix/lib/systemd/system" "$here"/../systemd/*.service
 install -D -m 644 -t "$node$prefix/lib/squall" "$here"/../systemd/*.conf

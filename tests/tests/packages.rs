@@ -81,6 +81,41 @@ fn no_package_is_made_of_an_incomplete_layout() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn unoptimized_program_is_packaged_with_the_web_ui_and_the_manual() -> Result<()> {
+    if !nix::unistd::geteuid().is_root() {
+        reference::skip(reference::Missing::Root);
+        return Ok(());
+    }
+    let (dir, port) = (tempfile::tempdir()?, servers::free_port());
+    // The repository's files are hidden from the node.
+    let script = r#"../scripts/dist.sh tarball && cat "$DIST_OUT"/squall-*.tar.gz | tar -xzi -C "$DIST_OUT" &&
+        mount -t tmpfs none ../web/dist &&
+        exec "$(find "$DIST_OUT" -path '*/bin/squall')" dev --data-dir "$DIST_OUT/data" --listen "127.0.0.1:$0""#;
+    let _node = tokio::process::Command::new("unshare")
+        .args(["--mount", "sh", "-c", script, &port.to_string()])
+        .env("DIST_BINARIES", binary("squall").with_file_name(""))
+        .env("DIST_OUT", dir.path())
+        .envs([("DIST_FAST", "1"), ("SQUALL_CONTENT__BASE_REQUIREMENTS", "[]")])
+        .kill_on_drop(true)
+        .spawn()?;
+    let api = e2e::Api::anonymous(&format!("http://127.0.0.1:{port}"));
+    api.until_healthy("ready", std::time::Duration::from_secs(300)).await;
+    for (path, expected) in [("/", "<script"), ("/manual/", "<main")] {
+        let page = reqwest::Client::builder()
+            .no_proxy()
+            .build()?
+            .get(format!("{}{path}", api.base))
+            .header("accept", "text/html")
+            .send()
+            .await?
+            .text()
+            .await?;
+        ensure!(page.contains(expected), "{path}: {page}");
+    }
+    Ok(())
+}
+
 /// Copies StackStorm's commands for administrators to where the packages install them, relative to each other.
 fn install_commands(prefix: &Path) -> Result<()> {
     let (programs, library) = (prefix.join("bin"), prefix.join("lib/squall"));

@@ -39,6 +39,24 @@ pub fn list(folder: &str, is_wanted: impl Fn(&Path) -> bool) -> Result<(), Box<d
     Ok(())
 }
 
+/// Returns the repository in a development build: an unoptimized one that `scripts/cargo.sh` has set up. To be called by
+/// build scripts.
+pub fn development_tree() -> Option<String> {
+    println!("cargo::rerun-if-env-changed=DEVELOPMENT_TREE");
+    env::var("DEVELOPMENT_TREE").ok().filter(|_| env::var("PROFILE").is_ok_and(|profile| profile == "debug"))
+}
+
+/// Reads the files of a folder, which stay in memory like embedded ones. Blocks.
+pub fn read(root: &Path) -> io::Result<Vec<EmbeddedFile>> {
+    let mut files = Vec::new();
+    collect(root, &mut files)?;
+    let read = |file: &PathBuf| {
+        let path = file.strip_prefix(root).map_err(io::Error::other)?.to_string_lossy().into_owned().leak();
+        Ok(EmbeddedFile { path, is_executable: false, content: fs::read(file)?.leak() })
+    };
+    files.iter().map(read).collect()
+}
+
 fn collect(directory: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();

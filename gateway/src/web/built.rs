@@ -12,7 +12,15 @@ use crate::http::Reply;
 use crate::http::compression::accepts_gzip;
 
 /// Files in the folders `ui` and `manual`. The program can be built without either.
+#[cfg(not(development))]
 pub(super) static FILES: &[EmbeddedFile] = include!(concat!(env!("OUT_DIR"), "/embedded_files.rs"));
+
+/// A development build reads them once: from its package, to which `scripts/dist.sh` adds them, or else from the repository.
+#[cfg(development)]
+pub(super) static FILES: std::sync::LazyLock<Vec<EmbeddedFile>> = std::sync::LazyLock::new(|| {
+    let packaged = std::env::current_exe().unwrap_or_default().with_file_name("../lib/squall/development-web");
+    files::embedded::read(&packaged).or_else(|_| files::embedded::read(env!("WEB_FILES").as_ref())).unwrap_or_default()
+});
 
 /// `Cache-Control` of a file whose name changes with its content.
 pub(super) const IMMUTABLE: &str = "public, max-age=31536000, immutable";

@@ -270,8 +270,8 @@ mod tests {
             let labels = if labels.is_empty() { "–".to_owned() } else { format!("`{}`", labels.join("`, `")) };
             format!("| `{name}` | {} | {labels} | {help} |", format!("{kind:?}").to_lowercase())
         };
-        let listed =
-            include_str!("../../../docs/reference/metrics.md").lines().filter(|line| line.starts_with("| `squall_"));
+        let page = std::fs::read_to_string("../../docs/reference/metrics.md").unwrap();
+        let listed = page.lines().filter(|line| line.starts_with("| `squall_"));
         assert_eq!(listed.collect::<Vec<_>>(), all().map(row).collect::<Vec<_>>());
     }
 

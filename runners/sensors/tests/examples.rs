@@ -6,7 +6,8 @@ use serde_json::json;
 
 use crate::bed::{Bed, LONG};
 
-const PAGE: &str = include_str!("../../../docs/reference/sensor-protocol.md");
+static PAGE: std::sync::LazyLock<String> =
+    std::sync::LazyLock::new(|| std::fs::read_to_string("../../docs/reference/sensor-protocol.md").unwrap());
 
 #[allow(unsafe_code)] // the example wraps a descriptor, and says why that is safe
 mod rust_sensor {

@@ -11,7 +11,7 @@ use test_support::TEST_TIMEOUT;
 use test_support::sshd::{Sshd, USER};
 
 const COMMANDS: &str = include_str!("commands.crontab");
-const RECIPE: &str = include_str!("../../../docs/recipes/replace-a-crontab.md");
+const RECIPE: &str = "../docs/recipes/replace-a-crontab.md";
 const COMMAND_NAMES: [&str; 6] = ["echo", "printenv", "printf", "cat", "ls", "basename"];
 
 /// Imports a crontab, and returns the output. `arguments` start with the pack's name. A pack that results must be valid.
@@ -210,7 +210,8 @@ async fn jobs_run_as_in_cron_and_mail_their_own_recipients() -> Result<()> {
     api.run("mailed.later", json!({"cmd": "false"})).await?;
     assert_eq!(smtp.wait_for("mailed.later").await.to, ["c@example.org"]);
 
-    let (_, rule) = RECIPE.split_once("# jobs/rules/mail_disk_report.yaml\n").unwrap();
+    let recipe = std::fs::read_to_string(RECIPE)?;
+    let (_, rule) = recipe.split_once("# jobs/rules/mail_disk_report.yaml\n").unwrap();
     let rule = rule.split_once("```").unwrap().0.replace("jobs.mail", "mailed.mail").replace("jobs.df", "parked.echo");
     let mut rule = pycompat::yaml::load(&rule).unwrap();
     rule["pack"] = json!("parked");
