@@ -3,8 +3,8 @@
 # They share one build only as long as they have the same settings and features, so
 # each of them selects the whole workspace and at least one test.
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}
-# Incremental caches make a first build slower and larger, and later ones quicker.
-export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
+# CI builds once, and has no use for incremental caches.
+if [ -n "${CI:-}" ]; then export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}; fi
 # Unoptimized programs read the web UI and the manual from this tree, and don't name their commit, so that changing these
 # compiles nothing. Other builds embed them.
 export DEVELOPMENT_TREE=$PWD
@@ -12,3 +12,11 @@ export PATH=$HOME/.cache/squall/nextest/bin:$PATH
 
 # Runs nextest. `cargo nextest` could prefer an older one in Cargo's home to that of scripts/deps.sh.
 nextest() { cargo-nextest nextest "$@"; }
+
+# Removes the incremental caches that were used longest ago, until the rest fit into INCREMENTAL_CACHE_MB. Does nothing
+# while Cargo builds.
+trim_incremental_caches() (
+    cd "$CARGO_TARGET_DIR/debug/incremental" 2>/dev/null && exec 9>>../.cargo-lock && flock --nonblock 9 || exit 0
+    du --max-depth=1 --block-size=1M --time --time-style=+%s | sort --key=2,2nr |
+        awk -v limit="${INCREMENTAL_CACHE_MB:-16000}" '$3 != "." && (total += $1) > limit { print $3 }' | xargs -r rm -rf
+)

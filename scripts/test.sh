@@ -98,6 +98,7 @@ lint() {
 # Builds the tests with the programs that they start, and describes them so that nextest can run them without Cargo.
 build() {
     local targets=()
+    trim_incremental_caches
     needs_servers || wants manual || targets=(--lib --bins)
     nextest list --workspace "${targets[@]}" --locked --list-type binaries-only --message-format json >"$results/binaries.json" &&
         cargo metadata --format-version 1 --locked --no-deps >"$results/cargo.json"
