@@ -22,7 +22,7 @@ CASES ?= 100000
 # What `make test-versions` tests, such as `redis cluster`; everything by default.
 SERVERS ?=
 
-# Part of the names of the Rust tests that `make test` runs instead of its usual ones.
+# Parts of the names of the Rust tests that `make test` builds and runs instead of its usual ones.
 ONLY ?=
 
 # The checks of jepsen/lab/checks that `make test-hosts` runs.
@@ -88,7 +88,7 @@ check: ## Run the lints and the unit tests
 
 test: ## Test every part: units, real servers, a node, a cluster and a browser (ONLY=NAME for some tests)
 	@scripts/deps.sh test
-	@scripts/test.sh $(if $(ONLY),only 'test($(ONLY))',main)
+	@scripts/test.sh $(if $(ONLY),only $(ONLY),main)
 
 test-ci: ## Run the lints, `make test`, a short round of faults and the manual's examples
 	@scripts/deps.sh lint

@@ -83,7 +83,7 @@ build_weakened() {
 
 case ${1:-} in
 quick)
-    env ${SEED:+SQUALL_TEST_SEED="$SEED"} SQUALL_TEST_NO_SKIPS=1 scripts/test.sh only 'package(jepsen) & test(/^faults::/)'
+    env ${SEED:+SQUALL_TEST_SEED="$SEED"} SQUALL_TEST_NO_SKIPS=1 scripts/test.sh rounds
     ;;
 full)
     shift

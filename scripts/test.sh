@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Runs parts of the checks, goes on after a failure, and ends with a report. The Makefile has a target for each part.
-#   scripts/test.sh PART...        lint, unit, main, round, manual, pythons, faults, operators, browser, slow
+#   scripts/test.sh PART...        lint, unit, main, round, rounds, manual, pythons, faults, operators, browser, slow
 #   scripts/test.sh ci             the parts that every change must pass
 #   scripts/test.sh all            all parts, with full sizes
-#   scripts/test.sh only FILTER    the Rust tests that match a filter of nextest, with the servers
+#   scripts/test.sh only NAME...   the Rust tests whose names contain one of these texts
 # With SQUALL_TEST_NO_SKIPS=1, the run fails if a test can't run. The results stay in target/results.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -16,6 +16,7 @@ cd "$(dirname "$0")/.."
 declare -A filters=(
     [unit]='kind(lib) + kind(bin)'
     [round]='package(jepsen) & test(=faults::short_round)'
+    [rounds]='package(jepsen) & test(/^faults::/)'
     [faults]='(kind(test) & test(/^(faults|postgres_faults|crash|crash_cluster)::/))
         + (package(bus-rabbitmq) & test(/^cluster::/)) + package(servers)
         + (package(raft) & test(/^(linearizable|simulation)::/))'
@@ -27,8 +28,9 @@ declare -A filters=(
         + test(dashboard_has_data) + test(calling_itself_500_times) + test(outlives_its_token) + test(/^many_sensors::/)'
 )
 filters[main]="not ((${filters[faults]}) + (${filters[operators]}) + (${filters[browser]}) + (${filters[slow]}))"
-if [ "${1:-}" = only ] && [ $# = 2 ]; then
-    filters[only]=$2
+if [ "${1:-}" = only ] && [ $# -gt 1 ]; then
+    names=("${@:2}")
+    filters[only]="none()$(printf ' + test(%s)' "${names[@]}")"
     set -- only
 fi
 parts=${*:-main}
@@ -100,15 +102,18 @@ build() {
     local targets=()
     trim_incremental_caches
     needs_servers || wants manual || targets=(--lib --bins)
-    nextest list --workspace "${targets[@]}" --locked --list-type binaries-only --message-format json >"$results/binaries.json" &&
-        cargo metadata --format-version 1 --locked --no-deps >"$results/cargo.json"
+    if wants only; then
+        python3 scripts/select_tests.py build "${names[@]}"
+    else
+        nextest list --workspace "${targets[@]}" --locked --list-type binaries-only --message-format json
+    fi >"$results/binaries.json" && cargo metadata --format-version 1 --locked --no-deps >"$results/cargo.json"
 }
 
-has_match() {
-    [ -n "$(nextest list -E "$filter" --binaries-metadata "$results/binaries.json" --cargo-metadata "$results/cargo.json")" ]
-}
+list_tests() { nextest list "$@" --binaries-metadata "$results/binaries.json" --cargo-metadata "$results/cargo.json"; }
+has_match() { [ -n "$(list_tests -E "$filter")" ]; }
+check_selection() { list_tests --message-format json | python3 scripts/select_tests.py check; }
 
-needs_servers() { wants 'main|round|faults|operators|browser|slow|only'; }
+needs_servers() { wants 'main|rounds?|faults|operators|browser|slow|only'; }
 
 rust_tests() { # name of the results, filter, command prefix...
     local status=0 junit=target/nextest/ci/junit.xml host
@@ -149,6 +154,7 @@ finish_lint() {
 clean_up() {
     if [ -n "${lint_session:-}" ]; then kill -- "-$lint_session" 2>/dev/null || true; fi
     if [ -n "${sudo_keeper:-}" ]; then kill "$sudo_keeper" 2>/dev/null || true; fi
+    if [ -d "$servers" ] && wants only; then cargo build --quiet --workspace --locked --bin servers --test replace || true; fi
     if [ -d "$servers" ]; then "$CARGO_TARGET_DIR/debug/servers" down --dir "$servers"; fi
     rm -rf "$files" || true
 }
@@ -171,7 +177,7 @@ tests() {
     files=$(mktemp -d -p "$temporary" squall.XXX) && chmod 1777 "$files"
     trap clean_up EXIT
     keep_sudo
-    step "build the web UI" scripts/build-web.sh
+    wants only || step "build the web UI" scripts/build-web.sh
     # These don't need the programs, and fill the cores that the build leaves idle.
     script_tests >"$results/scripts.log" 2>&1 &
     local beside=$! is_built=true
@@ -181,6 +187,7 @@ tests() {
     $is_built || return 0
     if wants only; then required_step "find tests that match $filter" has_match || return 0; fi
     if wants main; then
+        step "selection of tests" check_selection
         step "types of the web UI" scripts/web-types.sh check
         step "Helm chart" scripts/test-helm.sh rendering
     fi
@@ -188,7 +195,9 @@ tests() {
     if wants lint && needs_servers; then start_lint; fi
     if wants 'manual|slow'; then step manual scripts/manual.sh test; fi
     [ -n "$filter" ] || return 0
-    if needs_servers && required_step "start servers" "$CARGO_TARGET_DIR/debug/servers" up --dir "$servers" --env-file "$results/servers.env"; then
+    if wants only; then
+        export SQUALL_TEST_SERVERS_ON_DEMAND=$servers
+    elif needs_servers && required_step "start servers" "$CARGO_TARGET_DIR/debug/servers" up --dir "$servers" --env-file "$results/servers.env"; then
         # shellcheck disable=SC1091
         . "$results/servers.env"
     fi

@@ -130,6 +130,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("safeguards", &[]),
     ("differential", &["model", "pycompat", "expr", "pypi"]),
     ("fuzz", &["budget", "model", "pycompat", "expr", "workflow", "domain", "content", "sensors", "gateway"]),
+    ("test-features", &[]),
     ("test-services", &["model", "store", "domain"]),
     ("test-support", &["model", "expr", "workflow-state", "reference", "servers"]),
     ("e2e", &["servers", "model", "pypi", "reference", "test-support"]),

@@ -14,13 +14,33 @@ pub const POSTGRES: &str = "SQUALL_TEST_POSTGRES";
 pub const REDIS: &str = "SQUALL_TEST_REDIS";
 pub const ZOOKEEPER: &str = "SQUALL_TEST_ZOOKEEPER";
 
+/// Variable with a directory in which a server is started when a test first asks for it.
+const ON_DEMAND: &str = "SQUALL_TEST_SERVERS_ON_DEMAND";
+
 /// Returns the address of a shared server. Without one, prints a note, and the test is skipped.
 pub fn address(variable: &str) -> Option<String> {
     let found = std::env::var(variable).ok().filter(|value| !value.is_empty());
+    if let (None, Some(dir)) = (&found, std::env::var_os(ON_DEMAND)) {
+        return Some(start_once(dir.as_ref(), variable).unwrap_or_else(|error| panic!("{variable}: {error:#}")));
+    }
     if found.is_none() {
         reference::skip(reference::Missing::SharedServers);
     }
     found
+}
+
+/// Each test is a process, so the first one holds a lock on a file until that has the address.
+fn start_once(dir: &Path, variable: &str) -> Result<String> {
+    let name = variable.rsplit('_').next().unwrap_or_default().to_lowercase();
+    fs::create_dir_all(dir)?;
+    let path = dir.join(format!("{name}.address"));
+    let lock = fs::File::options().create(true).append(true).open(&path)?;
+    lock.lock()?;
+    if lock.metadata()?.len() == 0 {
+        let started = up(&dir.join(format!("shared-{name}")), &[name], 1, 0)?;
+        fs::write(&path, String::from_iter(started.into_iter().map(|(_, address)| address)))?;
+    }
+    Ok(fs::read_to_string(&path)?)
 }
 
 /// Starts the named servers and leaves them running. Returns the variables with their addresses.
