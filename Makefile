@@ -25,6 +25,9 @@ SERVERS ?=
 # Parts of the names of the Rust tests that `make test` builds and runs instead of its usual ones.
 ONLY ?=
 
+# With 1, a test target runs only what its last run hasn't passed, unless a file has changed since.
+export RESUME ?=
+
 # The checks of jepsen/lab/checks that `make test-hosts` runs.
 CHECKS ?= single cluster coldstart failover recover grow operate servers
 

@@ -11,6 +11,8 @@ cd "$(dirname "$0")/.."
 . scripts/cargo.sh
 # shellcheck source=scripts/node.sh
 . scripts/node.sh
+# shellcheck source=scripts/resume.sh
+. scripts/resume.sh
 
 release=6926b959
 # The release has a target directory of its own, or its programs would replace today's.
@@ -99,6 +101,7 @@ path = "$results/e2e/junit.xml"
 filter = 'test(/^crash::/)'
 threads-required = "num-test-threads"
 END
+    export SQUALL_TEST_RESULTS=$results "$(test_runner "$PWD/scripts/measure-test.sh")"
     judge e2e 100 in_release nextest run --workspace --locked --test e2e_tests --no-fail-fast \
         --tool-config-file "released:$results/e2e/nextest.toml" -E "test(/${ONLY:-.}/) - test(/^web_ui::/)"
     if [ -s "$SQUALL_TEST_SKIPPED" ]; then sort -u "$SQUALL_TEST_SKIPPED" | sed 's/^/SKIPPED: /'; fi
@@ -125,8 +128,13 @@ if [ -z "${SQUALL_TEST_BIN_DIR:-}" ]; then
     scripts/build-web.sh
     scripts/build-debug.sh
 fi
+open_results "$results" $is_quick
 status=0 outcomes=()
 for part in "$@"; do
+    if has_passed_earlier "$results" "$part"; then
+        outcomes+=("$part passed earlier on the same files, and didn't run again")
+        continue
+    fi
     rm -rf "${results:?}/$part"
     if $is_quick && unchanged "$part"; then
         outcomes+=("$part not run: its tests are unchanged since $release, and \`make test-ci\` runs them")
@@ -140,6 +148,7 @@ for part in "$@"; do
     (set -e && "part_$part")
     ended=$?
     set -e
+    printf '%s\t%s\n' "$part" $ended >>"$results/steps.tsv"
     [ $ended = 0 ] || outcome=FAILED status=1
     outcomes+=("$part $outcome after $((SECONDS - begin)) s")
 done

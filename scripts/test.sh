@@ -5,12 +5,15 @@
 #   scripts/test.sh all            all parts, with full sizes
 #   scripts/test.sh only NAME...   the Rust tests whose names contain one of these texts
 # With SQUALL_TEST_NO_SKIPS=1, the run fails if a test can't run. The results stay in target/results.
+# With RESUME=1, only what the last run hasn't passed runs, unless a file has changed since.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/cargo.sh
 . scripts/cargo.sh
 # shellcheck source=scripts/node.sh
 . scripts/node.sh
+# shellcheck source=scripts/resume.sh
+. scripts/resume.sh
 
 # The Rust tests of each part. `main` has all that no long part has, so none is left out.
 declare -A filters=(
@@ -25,7 +28,8 @@ declare -A filters=(
     [slow]='package(differential) + package(fuzz) + (package(expr) & binary(amplification))
         + (package(e2e) & test(/^(large_data|large_workflows|oversized|schemathesis|cli::compare|pack_environment)::/))
         + (package(gateway) & kind(test) & test(/^(fuzz|large_executions|long_lists)::/))
-        + test(dashboard_has_data) + test(calling_itself_500_times) + test(outlives_its_token) + test(/^many_sensors::/)'
+        + test(dashboard_has_data) + test(calling_itself_500_times) + test(outlives_its_token) + test(/^many_sensors::/)
+        + test(unoptimized_program_is_packaged)'
 )
 filters[main]="not ((${filters[faults]}) + (${filters[operators]}) + (${filters[browser]}) + (${filters[slow]}))"
 if [ "${1:-}" = only ] && [ $# -gt 1 ]; then
@@ -44,14 +48,13 @@ for part in $parts; do
     if [ -n "${filters[$part]:-}" ]; then
         filter+="${filter:+ + }(${filters[$part]})"
     elif ! [[ $part =~ ^(lint|manual|pythons)$ ]]; then
-        sed -n '2,7s/^# //p' scripts/test.sh >&2
+        sed -n '2,8s/^# //p' scripts/test.sh >&2
         exit 2
     fi
 done
 wants() { [[ " $parts " =~ \ ($1)\  ]]; }
 
-rm -rf "$results"
-mkdir -p "$results"
+open_results "$results" "$filter"
 export SQUALL_TEST_RESULTS=$results
 # Everything below this directory is ended, so it differs from that of a fault lab that runs meanwhile.
 servers=$PWD/target/tested
@@ -80,7 +83,9 @@ required_step() { # name, command...
     printf '%s\t%s\t%s\n' "$1" $status $((SECONDS - begin)) >>"$results/steps.tsv"
     return $status
 }
-step() { required_step "$@" || true; }
+step() {
+    if has_passed_earlier "$results" "$1"; then echo "== $1: passed earlier"; else required_step "$@" || true; fi
+}
 
 web() (cd web && install_modules && npm run "$@")
 
@@ -116,12 +121,11 @@ check_selection() { list_tests --message-format json | python3 scripts/select_te
 needs_servers() { wants 'main|rounds?|faults|operators|browser|slow|only'; }
 
 rust_tests() { # name of the results, filter, command prefix...
-    local status=0 junit=target/nextest/ci/junit.xml host
-    host=$(rustc --print host-tuple | tr a-z- A-Z_)
+    local status=0 junit=target/nextest/ci/junit.xml
     rm -f $junit
-    touch "$results/$1.skipped"
+    : >"$results/$1.skipped"
     TMPDIR=$files SQUALL_TEST_SKIPPED=$results/$1.skipped "${@:3}" \
-        env "CARGO_TARGET_${host}_RUNNER=scripts/measure-test.sh" cargo-nextest nextest run --profile ci -E "$2" \
+        env "$(test_runner scripts/measure-test.sh)" cargo-nextest nextest run --profile ci -E "$2" \
         --binaries-metadata "$results/binaries.json" --cargo-metadata "$results/cargo.json" \
         --test-threads $((3 * $(nproc))) || status=$?
     mv -f $junit "$results/$1.xml" && return $status
@@ -176,6 +180,7 @@ tests() {
     # Short, because it has sockets, and open to the other users as whom actions run.
     files=$(mktemp -d -p "$temporary" squall.XXX) && chmod 1777 "$files"
     trap clean_up EXIT
+    trap 'echo "Interrupted. To continue, repeat the command with RESUME=1." >&2; exit 130' INT
     keep_sudo
     wants only || step "build the web UI" scripts/build-web.sh
     # These don't need the programs, and fill the cores that the build leaves idle.
@@ -185,7 +190,7 @@ tests() {
     wait $beside
     cat "$results/scripts.log"
     $is_built || return 0
-    if wants only; then required_step "find tests that match $filter" has_match || return 0; fi
+    if wants only; then required_step "find tests that match ${names[*]}" has_match || return 0; fi
     if wants main; then
         step "selection of tests" check_selection
         step "types of the web UI" scripts/web-types.sh check
@@ -201,13 +206,14 @@ tests() {
         # shellcheck disable=SC1091
         . "$results/servers.env"
     fi
-    step "Rust tests" rust_tests rust "$filter"
+    # Skipped tests get another chance in a resumed run.
+    required_step "Rust tests" rust_tests rust "$filter" || true
     local need_root
     need_root=$(sort -u "$results/rust.skipped" | awk -F '\t' '$3 == "root" { printf " + (binary_id(=%s) & test(=%s))", $1, $2 }')
     if [ -n "$need_root" ] && [ -n "${sudo_keeper:-}" ]; then
         step "Rust tests that need root" rust_tests sudo "none()$need_root" scripts/test-as-root.sh
     fi
-    if [ -n "${lint_session:-}" ]; then step "the rest of the lints" finish_lint; fi
+    if [ -n "${lint_session:-}" ]; then required_step "the rest of the lints" finish_lint || true; fi
 }
 
 if wants lint && ! needs_servers; then lint; fi

@@ -6,7 +6,8 @@ The directory of the run has:
 * `NAME.xml`: results of tests in JUnit's format;
 * `NAME.skipped`: the suite, name, missing prerequisite and remedy of tests that couldn't run, even if `NAME.xml` lists
   them as passed;
-* `cpu.tsv`, optionally: the suite, name, user seconds and system seconds of each Rust test.
+* `cpu.tsv`, optionally: the suite, name, user seconds and system seconds of each Rust test;
+* `earlier-steps.tsv` and `earlier-tests.tsv` in a resumed run: the steps and Rust tests that had passed before it.
 """
 
 from __future__ import annotations
@@ -119,6 +120,11 @@ def report(directory: Path, allows_skips: bool) -> bool:
     listing = directory / "skipped.txt"
     listing.write_text("".join(f"{name} {reason}\n" for reason, names in skipped.items() for name in names))
     section(f"Skipped tests, named in {listing}", [f"{len(names):6} {reason}" for reason, names in skipped.items()])
+
+    if (directory / "earlier-tests.tsv").exists():
+        earlier = {name for name, *_ in rows(directory / "earlier-steps.tsv")} - {name for name, *_ in steps}
+        tests = f"{len(rows(directory / 'earlier-tests.tsv'))} Rust tests"
+        section("Resumed: these passed earlier on the same files, and didn't run again", [*sorted(earlier), tests])
 
     failures = [f"step: {name}" for name, status, _ in steps if status != "0"]
     failures += [f"test: {name}" for name, result in results.items() if result.outcome == Outcome.FAILED]
