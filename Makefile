@@ -41,7 +41,7 @@ HOURS ?= 8
 MINUTES ?= 20
 TARGETS ?=
 
-.PHONY: help deps build dist run cluster cluster-down check test test-long test-faults test-operators test-browser test-slow
+.PHONY: help deps build dist run compare cluster cluster-down check test test-long test-faults test-operators test-browser test-slow
 .PHONY: test-released test-released-quick test-hosts test-ci test-all test-dist release
 .PHONY: safeguards test-versions test-shards test-cgroups test-kubernetes differential fuzz jepsen-quick jepsen soak bench lint fix web-types
 
@@ -74,6 +74,9 @@ run: deps ## Start a single box with the demo, which responds to sample alerts; 
 	@scripts/build-debug.sh
 	@echo 'This build is not optimized. `make build` makes the optimized programs, for production and for measurements.'
 	@exec "$(CARGO_TARGET_DIR)/debug/squall" dev --demo --log-level warn --data-dir "$(DATA_DIR)" $(if $(LISTEN),--listen $(LISTEN))
+
+compare: deps ## Start the last release beside today's program, to give both the same input
+	@scripts/compare.sh
 
 cluster: ## Start three nodes, their servers and a load balancer on this machine, to try
 	@scripts/deps.sh cluster

@@ -13,30 +13,14 @@ cd "$(dirname "$0")/.."
 . scripts/node.sh
 # shellcheck source=scripts/resume.sh
 . scripts/resume.sh
+# shellcheck source=scripts/last-release.sh
+. scripts/last-release.sh
 
-release=6926b959
-# The release has a target directory of its own, or its programs would replace today's.
-released=$CARGO_TARGET_DIR/released-$release
-tree=$released/tree
-former=$released/target/debug
 programs=${SQUALL_TEST_BIN_DIR:-$CARGO_TARGET_DIR/debug}
 results=$PWD/target/results/released
 export PYTHONDONTWRITEBYTECODE=1
 # Tests start Python often, and the shim of a version manager is slow.
 PATH=$(dirname "$(python3 -c 'import sys; print(sys.executable)')"):$PATH:/usr/sbin:/sbin
-
-unpack() {
-    [ ! -d "$tree" ] || return 0
-    if ! git cat-file -e "$release^{commit}" 2>/dev/null; then
-        echo "The commit $release is missing. This check needs a clone with its history: git fetch --unshallow" >&2
-        exit 1
-    fi
-    mkdir -p "$tree.partial"
-    git archive $release | tar -x -C "$tree.partial"
-    mv "$tree.partial" "$tree"
-}
-
-in_release() (cd "$tree" && CARGO_TARGET_DIR=$released/target CARGO_PROFILE_DEV_DEBUG=false "$@")
 
 build_release() {
     in_release cargo build --workspace --locked --bin squall --bin servers --test e2e_tests
