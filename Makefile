@@ -42,7 +42,7 @@ MINUTES ?= 20
 TARGETS ?=
 
 .PHONY: help deps build dist run compare cluster cluster-down check test test-long test-faults test-operators test-browser test-slow
-.PHONY: test-released test-released-quick test-hosts test-ci test-all test-dist release
+.PHONY: test-released test-released-quick test-hosts test-ci test-all test-crates test-dist release
 .PHONY: safeguards test-versions test-shards test-cgroups test-kubernetes differential fuzz jepsen-quick jepsen soak bench lint fix web-types
 
 EVERYDAY := run build check test fix test-ci
@@ -124,6 +124,9 @@ test-released: ## Run the last release's tests against today's programs, and upg
 
 test-released-quick: deps ## Check the API, the SDK and the commands against the last release, without building it
 	@scripts/test-released.sh quick
+
+test-crates: deps ## Check that each crate compiles by itself, as in `cargo test -p NAME`
+	@scripts/check-crates.sh
 
 test-dist: ## Check that the packages are reproducible and that `cargo install` works (three optimized builds)
 	@scripts/test-dist.sh

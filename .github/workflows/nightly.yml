@@ -14,6 +14,7 @@ jobs:
         include:
           - { name: all, command: SQUALL_TEST_NO_SKIPS=1 make test-all }
           - { name: released, command: make test-released }
+          - { name: crates, command: make test-crates }
           - { name: advisories, command: SQUALL_CHECK_ADVISORIES=1 make lint }
     runs-on: ubuntu-24.04
     timeout-minutes: 240
