@@ -46,6 +46,7 @@ mod rbac;
 mod rbac_switch;
 mod recorded_api;
 mod resource_limits;
+mod rights;
 mod runner_types;
 mod schemathesis;
 mod script_actions;

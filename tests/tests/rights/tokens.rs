@@ -1,0 +1,170 @@
+//! An action's token has only what the action needs, and reaches nobody else.
+
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
+use std::process::Command;
+
+use anyhow::Result;
+use e2e::ansible::Ansible;
+use e2e::eventually;
+use serde_json::json;
+use test_support::TEST_TIMEOUT;
+
+use super::{Site, assert_has, fixed, one_task};
+
+const PRINT_TOKEN: &str = "echo token:${ST2_ACTION_AUTH_TOKEN:-none}";
+/// Defines `api METHOD PATH [BODY]`, which prints the response and its status.
+const API: &str = r#"api() { curl -s --noproxy '*' -w ' %{http_code}\n' -X $1 -H "X-Auth-Token: $ST2_ACTION_AUTH_TOKEN" \
+    -H 'Content-Type: application/json' ${3:+-d "$3"} "$ST2_ACTION_API_URL$2"; }
+"#;
+
+async fn file(site: &Site, name: &str) -> String {
+    let read = || async { std::fs::read_to_string(site.path(name)).ok().filter(|text| text.ends_with('\n')) };
+    eventually(name, TEST_TIMEOUT, read).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn token_is_masked_and_stays_off_a_host_that_an_operator_chose() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    site.action("open", "remote-shell-cmd", "", json!({"cmd": fixed(PRINT_TOKEN), "hosts": {"default": "box"}}))?;
+    site.workflow("flow", one_task("ops.open", json!({"hosts": "<% ctx(x) %>"})))?;
+    site.write("ops.yaml", "{name: ops, packs: [ops], operators: [ana]}")?;
+    site.st2("pack install ./ops")?;
+    site.st2("team set ops.yaml")?;
+    let chosen = format!("box:{}", site.sshd.port);
+    for (action, parameter) in [("ops.open", "hosts"), ("ops.flow", "x")] {
+        assert_has(site.outcome(&site.ana, action, json!({parameter: chosen})).await?, "token:none");
+        assert_has(site.outcome(&site.admin, action, json!({parameter: chosen})).await?, "token:********");
+    }
+    assert_has(site.outcome(&site.ana, "ops.open", json!({})).await?, "token:********");
+    let id = site.admin.run("core.local", json!({"cmd": "env"})).await?;
+    site.admin.finished(&id, TEST_TIMEOUT).await;
+    assert_has(site.st2(&format!("execution tail {id}"))?, "ST2_ACTION_AUTH_TOKEN=********\n");
+    Ok(())
+}
+
+const COUNTER: &str = "\
+from st2common.runners.base_action import Action
+
+class Count(Action):
+    def run(self):
+        keys = self.action_service
+        keys.set_value('n', self.config['step'], encrypt=True)
+        own = [keys.get_value('n', decrypt=True), len(keys.list_values()), keys.delete_value('n')]
+        return own + [keys.get_value(name, local=False) for name in ['ops.token', 'db.Count:n']]
+";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_pack_works_with_its_own_keys_and_nothing_more() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    std::fs::remove_dir_all(site.path("ops"))?;
+    site.write("job.sh", "#!/bin/sh\n")?;
+    site.write("crontab", "MAILTO=\"\"\n0 3 * * * true\n")?;
+    for line in ["pack new ops", "pack add job.sh --pack added", "pack new jobs --from-crontab crontab"] {
+        site.squall(line)?;
+    }
+    site.admin.post("/v1/packs", &json!({"ref": "ui", "edition": 2, "least_permissions": true})).await?;
+    for pack in ["ops", "added", "jobs", "data/packs/ui"] {
+        let manifest = file(&site, &format!("{pack}/pack.yaml")).await;
+        ["edition: 2", "permissions: [own_keys]", "permissions_cover_commands: true"]
+            .iter()
+            .for_each(|line| assert_has(&manifest, line));
+    }
+    site.write("ops/config.schema.yaml", "step: {type: string, default: one}")?;
+    site.write("ops/actions/count.py", COUNTER)?;
+    site.action("count", "python-script", "count.py", json!({}))?;
+    site.action("remote", "remote-shell-cmd", "", json!({"cmd": fixed(PRINT_TOKEN), "hosts": fixed("box")}))?;
+    site.workflow("there", one_task("core.remote", json!({"cmd": PRINT_TOKEN, "hosts": "box"})))?;
+    let others =
+        format!("{API}api GET /keys; api GET /keys?prefix=ops.; api GET /keys/ops.A:n?scope=user; api GET /rules");
+    site.workflow("here", one_task("core.local", json!({"cmd": others})))?;
+    for line in ["pack install ./ops", "key set ops.token a", "key set db.Count:n b", "action share ops.count ana"] {
+        site.st2(line)?;
+    }
+    for user in [&site.admin, &site.ana] {
+        let counted = site.outcome(user, "ops.count", json!({})).await?;
+        assert_eq!(counted["result"], json!(["one", 1, true, null, null]), "{counted}");
+        assert_has(&counted["stderr"], "permissions: [own_keys, key_value_pair_view]");
+    }
+    for action in ["ops.remote", "ops.there"] {
+        assert_has(site.outcome(&site.admin, action, json!({})).await?, "token:none");
+    }
+    let refusals = site.outcome(&site.admin, "ops.here", json!({})).await?.to_string();
+    assert_eq!(refusals.matches(" 403").count(), 4, "{refusals}");
+
+    assert!(!site.doctor().contains("rights:"), "{}", site.doctor());
+    site.admin.post("/v1/packs", &json!({"ref": "former"})).await?;
+    assert_has(
+        site.doctor(),
+        "act as an administrator when a rule, a schedule or an administrator starts them: former\n",
+    );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn disabled_users_token_only_reads_and_cleans_up() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    let approval = site.admin.run("core.approve", json!({"title": "Go?"})).await?;
+    let approve =
+        format!(r#"api PUT /inquiries/{approval} '{{"id": "{approval}", "response": {{"approved": true}} }}'"#);
+    let work = format!(
+        "{API}echo >started; until [ -e go ]; do sleep 0.05; done\n\
+         (api GET /keys/lock; api GET /keys/lock?decrypt=true; api DELETE /keys/lock; {approve}) >work"
+    );
+    let undo = format!("{API}({approve}; api DELETE /keys/lock) >undo");
+    let task = |cmd: &str| json!({"action": "core.local", "input": {"cmd": cmd, "cwd": site.path("")}});
+    site.workflow("flow", json!({"tasks": {"work": task(&work), "undo": task(&undo)}, "finally": ["undo"]}))?;
+    for line in ["pack install ./ops", "key set --encrypt lock mine", "rbac assign ana admin"] {
+        site.st2(line)?;
+    }
+    let key = site.ana.post("/v1/apikeys", &json!({"user": "st2admin"})).await?;
+    let flow = site.ana.run("ops.flow", json!({})).await?;
+    file(&site, "started").await;
+    let warnings = site.st2("user disable ana")?;
+    site.write("go", "")?;
+    assert_eq!(site.admin.finished(&flow, TEST_TIMEOUT).await["status"], "succeeded");
+    let responses = file(&site, "work").await + &file(&site, "undo").await;
+    let statuses = Vec::from_iter(responses.lines().filter_map(|line| line.rsplit(' ').next()));
+    assert_eq!(statuses, ["200", "403", "403", "403", "403", "204"], "{responses}");
+    assert_has(warnings, &format!("The API key {}, which ana made for st2admin", key["id"].as_str().unwrap()));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn other_actions_cannot_read_a_playbooks_secrets() -> Result<()> {
+    if !nix::unistd::geteuid().is_root() {
+        reference::skip(reference::Missing::Root);
+        return Ok(());
+    }
+    // The usual installations are in a home directory, which another user can't enter.
+    let ansible = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir()?;
+    let install = "-m pip --python /usr/bin/python3 install --quiet --no-compile ansible-core==2.14.18 --target";
+    let Some(tools) = Ansible::Debian12.path()? else { return Ok(()) };
+    assert!(Command::new("python").env("PATH", tools).args(install.split(' ')).arg(ansible.path()).status()?.success());
+    let path = format!("{}/bin:/usr/bin:/bin", ansible.path().display());
+    let Some(site) = Site::start(&[("PATH", &path), ("SQUALL_SYSTEM__USER", "nobody")]).await? else { return Ok(()) };
+    let wait = "echo $ANSIBLE_CALLBACK_PLUGINS >started; until [ -e go ]; do sleep 0.05; done";
+    let tasks =
+        json!([{"debug": {"msg": format!("{{{{ lookup('pipe', '{wait}') }}}}")}}, {"raw": "test {{ pin }} = 918273"}]);
+    site.write("site.yml", json!([{"hosts": "all", "gather_facts": false, "tasks": tasks}]))?;
+    let login = json!({
+        "ansible_port": site.sshd.port, "ansible_user": site.sshd.user,
+        "ansible_ssh_args": "-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null",
+    });
+    let input = json!({
+        "playbook": site.path("site.yml"), "inventory": "127.0.0.1,", "extra_vars": login,
+        "env": {"HOME": site.path(""), "PYTHONPATH": ansible.path()},
+        "secret_vars": {"pin": "918273"}, "vault_password": "sesame", "node_ssh_settings": false,
+        "private_key": std::fs::read_to_string(site.sshd.key())?,
+    });
+    let playbook = site.admin.run("core.playbook", input).await?;
+    let plugins = file(&site, "started").await;
+    let cmd =
+        format!("for name in variables.json vault key; do cat {}/$name; done", plugins.split(':').next().unwrap());
+    let spied = site.outcome(&site.admin, "core.local", json!({"cmd": cmd})).await?;
+    site.write("go", "")?;
+    assert_eq!(spied["stderr"].to_string().matches("Permission denied").count(), 3, "{spied}");
+    let ended = site.admin.finished(&playbook, TEST_TIMEOUT).await;
+    assert_eq!(ended["status"], "succeeded", "{}", ended["result"]);
+    Ok(())
+}
