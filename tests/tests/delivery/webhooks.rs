@@ -163,7 +163,8 @@ async fn routes_trust_the_servers_that_core_http_trusts() -> Result<()> {
         "unknown": {"url": other},
     });
     bed.set_routes("webhook", routes).await?;
-    assert_eq!(bed.run("core.http", json!({"url": in_bundle})).await?["result"]["status_code"], 404);
+    let fetched = bed.api.finished(&bed.api.run("core.http", json!({"url": in_bundle})).await?, super::TIMEOUT).await;
+    assert_eq!(fetched["result"]["status_code"], 404);
     for (route, expected) in
         [("bundle", "404"), ("machine", "404"), ("named", "404"), ("unknown", "doesn't trust the certificate's issuer")]
     {

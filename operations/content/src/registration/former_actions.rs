@@ -10,7 +10,7 @@ use std::time::Duration;
 use domain::executions::admit::is_dropped_enabled;
 use domain::executions::record::unfinished;
 use domain::{DomainError, Result, Services};
-use model::{Action, DroppedAction, Execution, Id, PinnedRevisions, Policy, Resource, Rule, Timestamp};
+use model::{Action, ActionAlias, DroppedAction, Execution, Id, PinnedRevisions, Policy, Resource, Rule, Timestamp};
 use quick_cache::sync::Cache;
 use store::{Condition, Query, StoreExt};
 
@@ -187,7 +187,12 @@ pub async fn keep_for_masking(services: &Services, action: &Action) -> Result<()
 async fn is_referenced(services: &Services, action: &Action) -> Result<bool> {
     let rules = Query::eq("action", action.reference.as_str());
     Ok(services.store.count_up_to(Rule::COLLECTION, &rules, 1).await? > 0
-        || services.catalog.aliases().await?.iter().any(|alias| alias.action_ref == action.reference))
+        || services
+            .store
+            .find_all::<ActionAlias>(&Query::all())
+            .await?
+            .iter()
+            .any(|alias| alias.action_ref == action.reference))
 }
 
 pub(crate) fn running_workflows_of(pack: &str) -> Query {
