@@ -28,15 +28,17 @@ scan() {
             if (!(self in parent)) exit 1
             # The SSH server has the mark if the command has restarted it.
             for (p = self; (p in parent) && !(p in spared); p = parent[p]) spared[p] = 1
+            # Dropbear runs all commands of a connection in one session, which this script then shares with the command.
+            for (p in parent) for (q = p; (q in parent) && session[q] == session[self]; q = parent[q]) if (q + 0 == self) spared[p] = 1
             do {
                 grown = 0
                 for (p in parent) {
                     s = session[p]
-                    if ((p in member) || (p in spared) || s == session[self]) continue
+                    if ((p in member) || (p in spared)) continue
                     if (!(p in marked) && !(parent[p] in member) && !(s in ours)) continue
                     member[p] = grown = 1
                     # A session with another leader belongs to a service that runs a job for the command.
-                    if (s > 1 && (s + 0 == p + 0 || !(s in parent))) ours[s] = 1
+                    if (s > 1 && s != session[self] && (s + 0 == p + 0 || !(s in parent))) ours[s] = 1
                 }
             } while (grown)
             for (s in ours) print "session", s
