@@ -49,10 +49,11 @@ if [ "$what" = test ]; then
     # The pages of the web UI.
     has_browser || is_ubuntu || packages+=(chromium-headless-shell fonts-dejavu-core)
     # Readers of the completions and manual pages of `st2`, and tools that tests and actions call.
-    for program in zsh fish groff:groff-base openssl pkill:procps; do
+    for program in zsh fish tcsh groff:groff-base openssl pkill:procps busybox:busybox-static; do
         command -v "${program%:*}" >/dev/null || packages+=("${program#*:}")
     done
-    # An SSH server for the tests of the remote runners.
+    # SSH servers for the tests of the remote runners.
+    [ -x /usr/sbin/dropbear ] || packages+=(dropbear-bin)
     [ -x /usr/sbin/sshd ] || packages+=(openssh-server)
     command -v ssh >/dev/null || packages+=(openssh-client)
     # The interpreter of Ansible's modules, which must be one that every user can run.

@@ -18,8 +18,11 @@ async fn parameters_of_all_runners_are_as_recorded() -> Result<()> {
         let ours = api.get(&format!("/v1/runnertypes/{name}")).await?;
         let mut expected = theirs.get("runner_parameters").map_or_else(|| json!({}), without_descriptions);
         if name.starts_with("remote-shell-") {
-            // Squall's only addition is optional, and has no default.
+            // Squall's additions are optional, and have no default.
             expected["reuse_connection"] = json!({"type": "boolean"});
+        }
+        if name == "remote-shell-cmd" {
+            expected["raw"] = json!({"type": "boolean"});
         }
         assert_eq!(without_descriptions(&ours["runner_parameters"]), expected, "{name}");
         compared += 1;

@@ -9,7 +9,8 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
-use crate::shell::execute::{execute, script_line, text};
+use crate::shell::args::quote;
+use crate::shell::execute::{execute, script_arguments, text};
 
 pub enum LocalShell {
     Cmd,
@@ -31,7 +32,7 @@ impl Runner for LocalShell {
         let file = run.entry_file(&directory)?;
         make_executable(&file).await;
         let interpreter = shebang::interpreter(run, &pack_directory, &file).await?;
-        let command = format!("{interpreter}{}", script_line(run, &file.to_string_lossy()));
+        let command = format!("{interpreter}{}{}", quote(&file.to_string_lossy()), script_arguments(run));
         let debug = run.parameters.runner.get("debug") == Some(&Value::Bool(true));
         execute(run, &command, debug).await
     }

@@ -10,6 +10,9 @@
 use bytes::Bytes;
 use model::Id;
 
+use super::greeting::{GREET, LEAVE_CSH, LEAVE_FISH};
+use super::line::{ARGUMENT, Line};
+use super::sudo_call::SudoCall;
 use super::workspace::Workspace;
 use crate::attempt_files::OUTPUT_VARIABLE;
 use crate::process::spawn::Environment;
@@ -18,15 +21,19 @@ use crate::shell::sudo::NO_INPUT;
 
 /// Keeps the labeled shell from replacing itself with sudo, and from ending with the connection. Children don't inherit it.
 const KEEP_SHELL: &str = "trap : PIPE; ";
-/// Lets the command outlive its terminal, as `nohup` does. With `use_pty`, sudo signals all its processes at a hangup.
-const IGNORE_HANGUP: &str = "trap '' HUP; ";
+/// Lets the command outlive its terminal. A hangup reaches only the session's leader, as long as that stays.
+const KEEP_SESSION: &str = "trap : HUP; ";
+/// Begins root's command. With `use_pty`, it has another terminal than sudo, which signals all its processes at a hangup.
+const IGNORE_HANGUP: &str = r#""[ \"\$(tty <&2)\" = '$(tty <&2)' ] || trap '' HUP; ""#;
 
 /// Command to run on each host.
 #[derive(Clone)]
 pub struct Command {
     pub execution: Id,
-    /// Text for the remote shell. For scripts, this is the quoted path with the arguments.
+    /// Text for the remote shell. For a script, these are the arguments that follow its path.
     pub text: String,
+    /// Sends the text exactly as written, and nothing else.
+    pub is_raw: bool,
     pub cwd: String,
     /// Quotes the directory, as for scripts. In commands the shell may expand it (`~`, `$HOME`).
     pub quote_cwd: bool,
@@ -41,6 +48,8 @@ pub struct Command {
 pub struct Mentions {
     pub sudo: bool,
     pub output_directory: bool,
+    /// SIGHUP, which a shell can't trap if it was ignored at its start.
+    pub hangup: bool,
 }
 
 impl Mentions {
@@ -49,25 +58,10 @@ impl Mentions {
         for word in texts.into_iter().flat_map(|text| text.split(|byte| !byte.is_ascii_alphanumeric() && *byte != b'_'))
         {
             found.sudo |= word == b"sudo";
+            found.hangup |= word.eq_ignore_ascii_case(b"HUP") || word.eq_ignore_ascii_case(b"SIGHUP");
             found.output_directory |= word == OUTPUT_VARIABLE.as_bytes();
         }
         found
-    }
-}
-
-/// Command in the form that is sent to a host.
-pub struct Line {
-    pub text: String,
-    /// Requests a terminal, on which stderr becomes part of stdout.
-    pub wants_terminal: bool,
-    /// Shell assignments of the environment, or the password for sudo. StackStorm writes both into the command line.
-    pub stdin: Option<Bytes>,
-}
-
-impl Line {
-    /// Runs a script in `sh`, whatever the login shell is.
-    pub fn script(text: &str) -> Self {
-        Self { text: format!("exec /bin/sh -c {}", quote(text)), wants_terminal: false, stdin: None }
     }
 }
 
@@ -76,28 +70,25 @@ impl Command {
         self.sudo || self.mentions.sudo
     }
 
-    /// Builds the command line. sudo with a password gets a terminal only if it `needs_terminal`.
-    pub fn line(&self, workspace: &Workspace<'_>, needs_terminal: bool) -> Line {
-        let directory = if self.quote_cwd { quote(&self.cwd) } else { self.cwd.clone() };
-        // After `&&`, an empty command is an error.
-        let text = workspace.localize(&format!("cd {directory} || exit; : && {}", self.text));
-        let line = if self.sudo {
-            self.as_root(text, workspace, needs_terminal)
-        } else {
-            // By `;`, because in `a && b &` the shell would put the whole list into the background, without input.
-            let text = format!("eval \"$(cat)\"; {text}");
-            Line { text, wants_terminal: false, stdin: Some(self.assignments(workspace)) }
-        };
+    /// Builds the line for the login shell. csh rejects it, and so does fish unless it can run it.
+    pub fn for_login_shell(&self, workspace: &Workspace<'_>) -> Line {
+        let text = self.in_directory(workspace);
+        // In fish, these are escapes even within single quotes, so a quoted value would change or become code.
+        let leave_fish = if text.contains(r"\\") || text.contains(r"\'") { LEAVE_FISH } else { "" };
         let keep = if self.may_use_sudo() { KEEP_SHELL } else { "" };
-        let hangup = if line.wants_terminal { IGNORE_HANGUP } else { "" };
-        Line { text: format!("{}{keep}{hangup}{}", self.label(), line.text), ..line }
+        // By `;`, because in `a && b &` the shell would put the whole list into the background, without input.
+        let text = format!("{}{LEAVE_CSH}{leave_fish}{keep}{GREET} >&2; eval \"$(cat)\"; {text}", self.label());
+        Line { stdin: Some(self.assignments(workspace)), ..Line::verbatim(text) }
     }
 
-    fn label(&self) -> String {
-        format!(": ST2_ACTION_EXECUTION_ID={}; ", self.execution)
+    /// Builds the line for a host whose login shell has rejected [`Self::for_login_shell`].
+    pub fn for_sh(&self, workspace: &Workspace<'_>) -> Line {
+        let Line { text, stdin, .. } = self.for_login_shell(workspace);
+        Line { stdin, ..Line::in_sh(&format!("exec /bin/sh -c {ARGUMENT}"), &text) }
     }
 
-    fn as_root(&self, mut text: String, workspace: &Workspace<'_>, needs_terminal: bool) -> Line {
+    pub fn for_sudo(&self, workspace: &Workspace<'_>, call: SudoCall) -> Line {
+        let mut text = self.in_directory(workspace);
         if self.mentions.output_directory {
             // The login user fetches and removes the files. A hard link would give away the file that it leads to.
             text = format!(
@@ -109,20 +100,40 @@ impl Command {
         }
         // The command must not read the password, which stays in the input if sudo doesn't ask for it.
         let input = if self.sudo_password.is_some() { NO_INPUT } else { "" };
-        let file = workspace.environment();
-        let text = format!("{}{input}. {file}; rm -f {file}; {text}", self.label());
-        let arguments = format!("-E -- bash -c {}", quote(&text));
-        match self.password_line().filter(|_| !needs_terminal) {
-            None => self.sudo_on_terminal(&arguments),
-            stdin => Line { text: format!("sudo -S -p '' {arguments}"), wants_terminal: false, stdin },
-        }
+        let (label, file) = (self.label(), workspace.environment());
+        let text = format!("{label}{input}. {file}; command -p rm -f {file}; {text}");
+        let wants_terminal = call.needs_terminal;
+        let hangup = if wants_terminal && !self.mentions.hangup { IGNORE_HANGUP } else { "" };
+        let (sudo, environment) = (self.sudo_program(wants_terminal), call.environment_option());
+        let script = format!("{label}{KEEP_SHELL}{KEEP_SESSION}{sudo} {environment} -- bash -c {hangup}{ARGUMENT}");
+        Line { wants_terminal, stdin: self.password_line(), ..Line::in_sh(&script, &text) }
     }
 
-    /// Calls sudo so that it has a terminal, but never waits for input from it.
-    pub fn sudo_on_terminal(&self, arguments: &str) -> Line {
-        let stdin = self.password_line();
-        let sudo = if stdin.is_some() { "head -n 1 | sudo -S -p ''" } else { "sudo -n" };
-        Line { text: format!("{sudo} {arguments}"), wants_terminal: true, stdin }
+    /// Runs one of Squall's own scripts as root, on a terminal.
+    pub fn script_as_root(&self, text: &str) -> Line {
+        let shell = if self.sudo { "bash" } else { "sh" };
+        let script = format!("{GREET}; {} -- {shell} -c {ARGUMENT}", self.sudo_program(true));
+        Line { wants_terminal: true, stdin: self.password_line(), ..Line::in_sh(&script, text) }
+    }
+
+    fn in_directory(&self, workspace: &Workspace<'_>) -> String {
+        let directory = if self.quote_cwd { quote(&self.cwd) } else { self.cwd.clone() };
+        let script = workspace.script().as_deref().map(quote).unwrap_or_default();
+        // After `&&`, an empty command is an error.
+        workspace.localize(&format!("cd {directory} || exit; : && {script}{}", self.text))
+    }
+
+    fn label(&self) -> String {
+        format!(": ST2_ACTION_EXECUTION_ID={}; ", self.execution)
+    }
+
+    /// Calls sudo so that it never waits for input from a terminal.
+    const fn sudo_program(&self, has_terminal: bool) -> &'static str {
+        match self.sudo_password {
+            None => "sudo -n",
+            Some(_) if has_terminal => "head -n 1 | sudo -S -p ''",
+            Some(_) => "sudo -S -p ''",
+        }
     }
 
     fn password_line(&self) -> Option<Bytes> {
@@ -142,7 +153,8 @@ impl Command {
         }
         let pairs: Vec<_> =
             environment.iter().map(|(name, value)| format!("{}={}", quote(name), quote(value))).collect();
-        format!("export {}\n", pairs.join(" ")).into()
+        // fish reads a backslash as other shells do only outside of quotes.
+        format!("export {}\n", pairs.join(" ").replace('\\', r"'\\'")).into()
     }
 }
 
@@ -157,6 +169,7 @@ mod tests {
             execution: Id::fresh(Timestamp::default()),
             text: "echo 'a b'".to_owned(),
             cwd: "/tmp/x y".to_owned(),
+            is_raw: false,
             quote_cwd: false,
             environment: [("B", "2 3"), ("A", "1")].map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
             sudo: false,
@@ -167,22 +180,24 @@ mod tests {
 
     #[test]
     fn plain_commands() {
-        let (command, workspace) = (command(), Workspace::new(command().execution, None, None));
-        let line = command.line(&workspace, false);
-        assert_eq!(line.text, command.label() + "eval \"$(cat)\"; cd /tmp/x y || exit; : && echo 'a b'");
+        let (command, workspace) = (command(), Workspace::new("/tmp", command().execution, None, None));
+        let line = command.for_login_shell(&workspace);
+        assert!(
+            line.text.starts_with(&command.label()) && line.text.ends_with("; cd /tmp/x y || exit; : && echo 'a b'")
+        );
         assert_eq!(line.stdin.as_deref(), Some(b"export A=1 B='2 3'\n".as_slice()));
         assert!(!line.wants_terminal);
-        let line = Command { quote_cwd: true, ..command }.line(&workspace, false);
+        let line = Command { quote_cwd: true, ..command }.for_login_shell(&workspace);
         assert!(line.text.ends_with("; cd '/tmp/x y' || exit; : && echo 'a b'"));
     }
 
     #[test]
     fn sudo_reads_its_password_from_the_input() {
         let command = Command { sudo: true, sudo_password: Some("pw".to_owned()), ..command() };
-        let workspace = Workspace::new(command.execution, None, None);
+        let workspace = Workspace::new("/tmp", command.execution, None, None);
         assert_eq!(&command.assignments(&workspace)[..], b"export A=1 B='2 3' HISTFILE=/dev/null HISTSIZE=0\n");
         for needs_terminal in [false, true] {
-            let line = command.line(&workspace, needs_terminal);
+            let line = command.for_sudo(&workspace, SudoCall { needs_terminal, ..SudoCall::default() });
             assert!(!line.text.contains("pw") && !line.text.contains("2 3"), "{}", line.text);
             assert_eq!((line.stdin.as_deref(), line.wants_terminal), (Some(b"pw\n".as_slice()), needs_terminal));
         }

@@ -7,7 +7,8 @@ use model::execution::file::{FileLimitError, MAX_FILES, MAX_TOTAL_BYTES, check_l
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::time::timeout;
 
-use super::command::Line;
+use super::greeting::Proof;
+use super::line::Line;
 use super::outcome::HostFiles;
 use super::ssh::Connection;
 use super::step;
@@ -40,7 +41,7 @@ impl Download<'_> {
             if read.is_err() {
                 drop(reader);
                 let _ = writer.close().await;
-            } else if step::finish(&mut reader).await.code != Some(0) {
+            } else if step::finish(&mut reader, &Proof::default()).await.code != Some(0) {
                 tracing::warn!(path = workspace.directory, "files of an action are left behind");
             }
             read

@@ -9,8 +9,9 @@ use russh::{Channel, ChannelMsg, Sig};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
-use super::command::Line;
+use super::greeting::GreetingFilter;
 use super::host_log::HostLog;
+use super::line::Line;
 use super::outcome::{CommandEnd, HostOutcome};
 use super::ssh::Connection;
 use super::step;
@@ -20,6 +21,9 @@ use crate::process::{Capture, CaptureBudget};
 /// Time for the host to report the end of a command whose processes are gone.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// Time for a command that is stopped at its start to greet.
+const GREETING_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// Background processes may hold the channel open after the command has ended. Output is then awaited until none has
 /// come for `BACKGROUND_OUTPUT_WAIT`, and for at most `LAST_OUTPUT`.
 const BACKGROUND_OUTPUT_WAIT: Duration = Duration::from_secs(1);
@@ -28,8 +32,12 @@ const LAST_OUTPUT: Duration = Duration::from_secs(60);
 /// Maximum time for reading what had already arrived when the timeout expired.
 const OVERDUE: Duration = Duration::from_millis(200);
 
+/// Dropbear drops the connection for a longer command.
+const MAX_DROPBEAR_BYTES: usize = 9000;
+
 /// Type of stderr data in SSH's protocol.
 const STDERR: u32 = 1;
+const STREAMS: [OutputType; 2] = [OutputType::Stdout, OutputType::Stderr];
 
 #[derive(Debug, Clone)]
 pub struct ExecLimits {
@@ -72,6 +80,9 @@ impl HostSession<'_> {
             channel,
             stdout: Capture::with_budget(limits.stdout.clone()),
             stderr: Capture::with_budget(limits.stderr.clone()),
+            // A line for sudo doesn't greet, because the upload before it has.
+            filters: (!self.sweep.command.is_raw && !self.sweep.command.sudo)
+                .then(|| STREAMS.map(|_| GreetingFilter::new(self.sweep.proof))),
             code: None,
             is_refused: false,
             is_closed: false,
@@ -89,6 +100,13 @@ impl HostSession<'_> {
     /// stop ends it. Also returns `true` if it may still run.
     async fn outlast(&self, deadline: Instant) -> (CommandEnd, bool) {
         let unconfirmed = (self.lost("The connection was lost."), true);
+        if !self.sweep.proof.is_given() {
+            return if self.connection.is_closed() {
+                unconfirmed
+            } else {
+                (self.lost("The host sent no exit code."), true)
+            };
+        }
         match self.limits.stop.run_until_cancelled(timeout_at(deadline, self.sweep.watch())).await {
             Some(Ok(true)) => {
                 (self.lost("The connection was lost. The command has ended, with an unknown result."), false)
@@ -111,6 +129,8 @@ struct RunningCommand<'a> {
     channel: Channel<Msg>,
     stdout: Capture,
     stderr: Capture,
+    /// One for each of [`STREAMS`], until the greeting has come.
+    filters: Option<[GreetingFilter<'a>; 2]>,
     code: Option<i32>,
     /// The host refused to run the command.
     is_refused: bool,
@@ -132,12 +152,21 @@ impl RunningCommand<'_> {
             in_time = run => (!in_time).then_some(CommandEnd::TimedOut(limits.timeout.as_secs())),
             () = limits.stop.cancelled() => Some(CommandEnd::Stopped),
         };
+        if end.is_none() && self.filters.iter().flatten().any(|filter| filter.is_rejection_of(&line.text)) {
+            return HostOutcome::without_output(CommandEnd::RejectedByShell);
+        }
         let (end, may_still_run) = match (end, self.code) {
             (Some(end), _) => (end, !self.is_refused && !self.kill().await),
             (None, Some(code)) => (CommandEnd::Exited(code), false),
             (None, None) if self.is_refused => (self.session.lost("The host refused to run the command."), false),
+            (None, None) if line.text.len() > MAX_DROPBEAR_BYTES && !self.session.sweep.proof.is_given() => (
+                self.session
+                    .lost("The connection was lost. The command may be too long for the SSH server: use a script."),
+                true,
+            ),
             (None, None) => Box::pin(self.session.outlast(deadline)).await,
         };
+        self.stop_filtering();
         self.live.finish();
         let (stdout, stderr) = (self.stdout.into_text(), self.stderr.into_text());
         HostOutcome { stdout, stderr, may_still_run, ..HostOutcome::without_output(end) }
@@ -198,6 +227,25 @@ impl RunningCommand<'_> {
     }
 
     fn output(&mut self, kind: OutputType, data: &[u8]) {
+        let Some([stdout, stderr]) = &mut self.filters else { return self.keep(kind, data) };
+        let filter = if kind == OutputType::Stderr { stderr } else { stdout };
+        let (data, has_greeted) = (filter.push(data), filter.has_greeted());
+        self.keep(kind, &data);
+        if has_greeted {
+            self.stop_filtering();
+        }
+    }
+
+    fn stop_filtering(&mut self) {
+        for (mut filter, kind) in self.filters.take().into_iter().flatten().zip(STREAMS) {
+            self.keep(kind, &filter.finish());
+        }
+    }
+
+    fn keep(&mut self, kind: OutputType, data: &[u8]) {
+        if data.is_empty() {
+            return;
+        }
         let kept = if kind == OutputType::Stderr { &mut self.stderr } else { &mut self.stdout };
         kept.push(data);
         if !self.is_stopping || self.live.has_room() {
@@ -208,7 +256,11 @@ impl RunningCommand<'_> {
     /// Ends the command, and keeps its output until then. Returns `true` if the host confirms that nothing is left.
     async fn kill(&mut self) -> bool {
         self.is_stopping = true;
-        let is_swept = self.sweep().await;
+        let proof = self.session.sweep.proof;
+        if self.filters.is_some() {
+            let _ = timeout(GREETING_TIMEOUT, async { while !proof.is_given() && self.receive().await {} }).await;
+        }
+        let (is_proven, is_swept) = (proof.is_given(), self.sweep().await);
         if is_swept && self.ends_within(EXIT_TIMEOUT).await {
             return true;
         }
@@ -219,7 +271,7 @@ impl RunningCommand<'_> {
                 break;
             }
         }
-        let is_confirmed = is_swept && self.sweep().await && self.ends_within(EXIT_TIMEOUT).await;
+        let is_confirmed = (is_swept || !is_proven) && self.sweep().await && self.ends_within(EXIT_TIMEOUT).await;
         let _ = timeout(EXIT_TIMEOUT, self.channel.close()).await;
         is_confirmed
     }
@@ -227,6 +279,9 @@ impl RunningCommand<'_> {
     /// Runs a sweep. Output that isn't read meanwhile would block the connection.
     async fn sweep(&mut self) -> bool {
         let session = self.session;
+        if !session.sweep.proof.is_given() {
+            return false;
+        }
         let mut sweep = pin!(session.sweep.run(session.connection));
         tokio::select! {
             is_swept = &mut sweep => is_swept,

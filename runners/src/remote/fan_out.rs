@@ -9,11 +9,13 @@ use tokio_util::sync::CancellationToken;
 
 use super::command::Command;
 use super::exec::ExecLimits;
+use super::greeting::Proof;
 use super::host_task::{HostRunner, HostTask};
 use super::outcome::ending;
+use super::record::Entry;
 use super::ssh::Destination;
 use super::sweep::Sweep;
-use super::workspace::Workspace;
+use super::workspace;
 use crate::process::CaptureBudget;
 use crate::runner::{Attempt, AttemptOutcome};
 
@@ -60,21 +62,24 @@ pub async fn stop_on_hosts(
     run: &Attempt<'_>,
     mut hosts: Vec<Destination>,
     command: &Command,
-    workspace: &Workspace<'_>,
+    removal: &str,
     unconfirmed: &mut BTreeSet<String>,
 ) {
     let options = &run.host.options;
-    hosts.retain(|host| unconfirmed.contains(&host.key));
-    let recorded = run.execution.remote_work.as_ref().and_then(|work| work.details.as_array());
-    let recorded = &BTreeSet::from_iter(recorded.into_iter().flatten().filter_map(|route| route.as_str()));
+    let recorded = &Entry::of(run.execution);
+    hosts.retain(|host| {
+        unconfirmed.contains(&host.key) && !recorded.contains(&Entry::Unproven { unproven: host.key.clone() })
+    });
     let stop = |host: Destination| async move {
         // A changed route may lead to another machine, where the lack of processes proves nothing.
-        let is_same_route = recorded.contains(host.fingerprint(run.execution.id)?.as_str());
-        let (key, route) = (host.key, host.route.ok()?);
-        let sweep = Sweep { client: &run.host.ssh, route: &route, command, grace: options.kill_grace };
+        let is_same_route = recorded.contains(&Entry::Route(host.fingerprint(run.execution.id)?));
+        let (key, route, proof) = (host.key, host.route.ok()?, &Proof::default());
+        let sweep = Sweep { client: &run.host.ssh, route: &route, command, proof, grace: options.kill_grace };
         let connection = sweep.connect().await?;
         let is_confirmed = sweep.run(&connection).await;
-        workspace.remove(&connection, &key).await;
+        if proof.is_given() {
+            workspace::remove(&connection, &key, removal).await;
+        }
         (is_confirmed && is_same_route).then_some(key)
     };
     let mut stopped = stream::iter(hosts.into_iter().map(stop)).buffer_unordered(options.ssh.max_parallel.max(1));

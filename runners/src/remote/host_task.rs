@@ -4,19 +4,27 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
 
 use super::command::Command;
 use super::download::Download;
 use super::exec::{ExecLimits, HostSession};
+use super::greeting::Proof;
 use super::host_log::HostLog;
+use super::line::Line;
 use super::outcome::{CommandEnd, HostOutcome, unreachable};
+use super::record::HostRecord;
 use super::script::Script;
 use super::ssh::{Destination, Reuse};
-use super::step;
+use super::sudo_call::SudoCall;
 use super::sweep::Sweep;
-use super::upload::{Content, Upload};
-use super::workspace::Workspace;
+use super::upload::{Content, Upload, UploadError};
+use super::workspace::{self, IN_MEMORY, Workspace};
 use crate::runner::Attempt;
+
+/// Time after which a host that hasn't greeted is recorded as such.
+const GREETING_DELAY: Duration = Duration::from_secs(2);
+const MAX_BYTES_IN_MEMORY: u64 = 16 * 1024 * 1024;
 
 pub struct HostTask {
     pub command: Command,
@@ -25,6 +33,7 @@ pub struct HostTask {
     /// Runs on several hosts at once. Otherwise the hosts follow one another.
     pub parallel: bool,
     pub reuse: Reuse,
+    pub record: HostRecord,
 }
 
 pub struct HostRunner<'a> {
@@ -51,29 +60,52 @@ impl HostRunner<'_> {
             Some(Err(error)) => return not_reached(unreachable(host, &error.to_string())),
             None => return HostOutcome::without_output(CommandEnd::Stopped),
         };
-        let sweep =
-            Sweep { client, route: &route, command: &self.task.command, grace: self.run.host.options.kill_grace };
-        let outcome = self.serve(HostSession { connection: &connection, host, limits: self.limits, sweep }).await;
+        let (proof, ended) = (&Proof::default(), CancellationToken::new());
+        let sweep = Sweep {
+            client,
+            route: &route,
+            command: &self.task.command,
+            proof,
+            grace: self.run.host.options.kill_grace,
+        };
+        let serve = async {
+            let _ends = ended.clone().drop_guard();
+            self.serve(HostSession { connection: &connection, host, limits: self.limits, sweep }).await
+        };
+        let (outcome, ()) = tokio::join!(serve, self.record_proof(host, proof, &ended));
         if matches!(outcome.end, CommandEnd::Exited(_)) && outcome.files.error.is_none() {
             client.keep(connection);
         }
         outcome
     }
 
+    /// Keeps a node that takes over from running a forced command again. Other hosts greet at once, and cost no write.
+    async fn record_proof(&self, host: &str, proof: &Proof, ended: &CancellationToken) {
+        let _ = timeout(GREETING_DELAY, ended.run_until_cancelled(proof.given())).await;
+        if !proof.is_given() && !self.task.command.is_raw {
+            self.task.record.set_proven(self.run, host, false).await;
+            ended.run_until_cancelled(proof.given()).await;
+            self.task.record.set_proven(self.run, host, proof.is_given()).await;
+        }
+    }
+
     async fn serve(&self, session: HostSession<'_>) -> HostOutcome {
-        let (HostTask { command, script, .. }, connection) = (self.task, session.connection);
-        let script_directory = script.as_ref().map(|script| script.directory.as_str());
-        let workspace = Workspace::new(command.execution, self.run.files.input_placeholder(), script_directory);
-        let upload = self.upload(&workspace);
-        if upload.is_empty() {
+        let (command, connection) = (&self.task.command, session.connection);
+        let mut workspace = self.workspace(super::DIRECTORY);
+        if command.is_raw || self.upload(&workspace).is_empty() {
             return self.execute(session, &workspace).await;
         }
-        let sent = self.limits.apply(upload.send(connection, &workspace.directory)).await.and_then(|sent| {
-            sent.map_err(|error| CommandEnd::Failed(format!("Failed copying content to remote boxes. {error}")))
-        });
-        if let Err(end) = sent {
-            workspace.remove(connection, session.host).await;
-            return HostOutcome::without_output(end);
+        let sent = self.limits.apply(self.fill_workspace(session, &mut workspace)).await;
+        let has_answered =
+            matches!(sent, Ok(Err(UploadError::Failed(..) | UploadError::Taken(_) | UploadError::NoShell(..))));
+        let failed = |error| CommandEnd::Failed(format!("Failed copying content to remote boxes. {error}"));
+        if let Err(end) = sent.and_then(|sent| sent.map_err(failed)) {
+            let is_proven = session.sweep.proof.is_given();
+            if is_proven && !has_answered {
+                workspace::remove(connection, session.host, &workspace.removal()).await;
+            }
+            // The upload may have started a forced command.
+            return HostOutcome { may_still_run: !is_proven && !has_answered, ..HostOutcome::without_output(end) };
         }
         let mut outcome = self.execute(session, &workspace).await;
         let renewed =
@@ -90,14 +122,49 @@ impl HostRunner<'_> {
                 }
             }
         }
-        workspace.remove(connection, session.host).await;
+        workspace::remove(connection, session.host, &workspace.removal()).await;
         outcome
+    }
+
+    fn workspace(&self, parent: &str) -> Workspace<'_> {
+        Workspace::new(
+            parent,
+            self.task.command.execution,
+            self.run.files.input_placeholder(),
+            self.task.script.as_ref(),
+        )
+    }
+
+    /// Uploads the files to the first directory that takes them, and sets `workspace` to it. Returns the first error if none does.
+    async fn fill_workspace<'a>(
+        &'a self,
+        session: HostSession<'_>,
+        workspace: &mut Workspace<'a>,
+    ) -> Result<(), UploadError> {
+        let (connection, proof, mut result) = (session.connection, session.sweep.proof, Ok(()));
+        let fits_memory = self.upload(workspace).size <= MAX_BYTES_IN_MEMORY;
+        for parent in Vec::from_iter(Workspace::parents(self.task.script.as_ref())) {
+            if parent == IN_MEMORY && !fits_memory && result.is_err() {
+                break;
+            }
+            *workspace = self.workspace(parent);
+            let mut sent = self.upload(workspace).send(connection, workspace, proof).await;
+            if matches!(sent, Err(UploadError::Taken(_))) {
+                workspace.rename_script_directory();
+                sent = self.upload(workspace).send(connection, workspace, proof).await;
+            }
+            match sent {
+                Err(UploadError::Failed(..) | UploadError::Taken(_)) => result = result.and(sent),
+                _ => return sent,
+            }
+        }
+        result
     }
 
     fn upload(&self, workspace: &Workspace<'_>) -> Upload<'_> {
         let (command, mut upload) = (&self.task.command, Upload::default());
-        if let Some(script) = &self.task.script {
-            script.add_to(&mut upload);
+        if let Some((script, directory)) = self.task.script.as_ref().zip(workspace.script_directory()) {
+            script.add_to(&mut upload, directory);
         }
         for (index, file) in self.run.files.inputs().iter().enumerate() {
             let directory = format!("{}/{index}", workspace.input());
@@ -113,22 +180,28 @@ impl HostRunner<'_> {
         upload
     }
 
-    /// Runs the command, on a terminal if sudo refuses to start it without one.
+    /// Runs the command. It is sent again, in another form, only if the host has shown that it hasn't begun.
     async fn execute(&self, session: HostSession<'_>, workspace: &Workspace<'_>) -> HostOutcome {
         let (command, log) = (&self.task.command, || HostLog::new(&self.run.live, self.label(session.host)));
-        let line = command.line(workspace, false);
-        let outcome = session.execute(&line, log()).await;
-        if command.sudo && !line.wants_terminal && outcome.end == CommandEnd::Exited(1) {
-            // A command that has begun has removed the file. The first message may have been in any language.
-            let check = format!(
-                "test -f {} && LC_ALL=C sudo -n -E -- bash -c : 2>&1 | grep -q 'must have a tty'",
-                workspace.environment()
-            );
-            if timeout(self.limits.timeout, step::succeeds(session.connection, &check)).await == Ok(true) {
-                return session.execute(&command.line(workspace, true), log()).await;
+        if command.is_raw {
+            return session.execute(&Line::verbatim(command.text.clone()), log()).await;
+        }
+        if !command.sudo {
+            let outcome = session.execute(&command.for_login_shell(workspace), log()).await;
+            return match outcome.end {
+                CommandEnd::RejectedByShell => session.execute(&command.for_sh(workspace), log()).await,
+                _ => outcome,
+            };
+        }
+        let mut call = SudoCall { needs_terminal: command.sudo_password.is_none(), resets_environment: false };
+        loop {
+            let outcome = session.execute(&command.for_sudo(workspace, call), log()).await;
+            let next = call.after(&outcome, session.connection, workspace);
+            match timeout(self.limits.timeout, next).await {
+                Ok(Some(next)) => call = next,
+                _ => return outcome,
             }
         }
-        outcome
     }
 
     fn label<'a>(&self, host: &'a str) -> Option<&'a str> {

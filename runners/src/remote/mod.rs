@@ -8,13 +8,17 @@ pub mod command;
 pub mod download;
 pub mod exec;
 pub mod fan_out;
+pub mod greeting;
 pub mod host_log;
 pub mod host_task;
+pub mod line;
 pub mod options;
 pub mod outcome;
+pub mod record;
 pub mod script;
 pub mod ssh;
 pub mod step;
+pub mod sudo_call;
 pub mod sweep;
 pub mod target;
 pub mod upload;
@@ -30,10 +34,11 @@ use serde_json::Value;
 
 use crate::process::spawn::Environment;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
-use crate::shell::execute::{parameter_variables, script_line, text, user_environment};
+use crate::shell::execute::{parameter_variables, script_arguments, text, user_environment};
 use command::{Command, Mentions};
 use fan_out::{on_hosts, stop_on_hosts};
 use host_task::HostTask;
+use record::HostRecord;
 use script::Script;
 use ssh::{Destination, Reuse};
 use workspace::Workspace;
@@ -55,22 +60,24 @@ impl Runner for RemoteShell {
         let (hosts, parameters) = (destinations(run).await?, &run.parameters.runner);
         user_environment(parameters, &mut command.environment)?;
         command.environment.extend(parameter_variables(run, false)?);
-        command.environment.extend(run.environment(false).await?);
-        let timeout = Duration::from_secs(parameters.get("timeout").and_then(Value::as_u64).unwrap_or(TIMEOUT));
-        let task =
-            HostTask { command, script, timeout, parallel: is_parallel(run.action), reuse: Reuse::for_attempt(run) };
-        let routed = hosts.iter().filter_map(|host| Some((host.key.clone(), host.fingerprint(run.execution.id)?)));
-        let (keys, routes): (BTreeSet<_>, Vec<_>) = routed.unzip();
-        if !keys.is_empty() {
-            run.record_remote_work(keys, routes.into()).await?;
+        if command.is_raw {
+            check_raw(run, &command)?;
+        } else {
+            command.environment.extend(run.environment(false).await?);
         }
+        let timeout = Duration::from_secs(parameters.get("timeout").and_then(Value::as_u64).unwrap_or(TIMEOUT));
+        let (parallel, reuse) = (is_parallel(run.action), Reuse::for_attempt(run));
+        let task =
+            HostTask { command, script, timeout, parallel, reuse, record: HostRecord::create(run, &hosts).await? };
         Ok(on_hosts(run, hosts, task).await)
     }
 
     async fn stop_lost_attempt(&self, run: &mut Attempt<'_>, hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {
         let (command, script) = self.command(run).await?;
-        let workspace = Workspace::any(command.execution, script.as_ref().map(|script| script.directory.as_str()));
-        stop_on_hosts(run, destinations(run).await?, &command, &workspace, hosts).await;
+        if !command.is_raw {
+            let removal = Workspace::removal_of_any(command.execution, script.as_ref());
+            stop_on_hosts(run, destinations(run).await?, &command, &removal, hosts).await;
+        }
         Ok(())
     }
 }
@@ -92,7 +99,7 @@ impl RemoteShell {
             }
             Self::Script => {
                 let script = read_script(run).await?;
-                (script_line(run, &script.path()), Some(script))
+                (script_arguments(run), Some(script))
             }
         };
         // OpenSSH would drop the connection without giving a reason.
@@ -102,6 +109,7 @@ impl RemoteShell {
         let command = Command {
             execution: run.execution.id,
             cwd: text(parameters, "cwd").unwrap_or(DIRECTORY).to_owned(),
+            is_raw: parameters.get("raw").and_then(Value::as_bool).unwrap_or(false),
             quote_cwd: script.is_some(),
             environment: Environment::new(),
             sudo: parameters.get("sudo").and_then(Value::as_bool).unwrap_or(false),
@@ -111,6 +119,19 @@ impl RemoteShell {
         };
         Ok((command, script))
     }
+}
+
+/// Fails if a raw command comes with something that only a shell on the host could provide.
+fn check_raw(run: &Attempt<'_>, command: &Command) -> Result<(), AttemptError> {
+    let uses = [
+        ("sudo", command.sudo),
+        ("cwd", command.cwd != DIRECTORY),
+        ("env", !command.environment.is_empty()),
+        ("files", !run.files.inputs().is_empty() || command.mentions.output_directory),
+    ];
+    uses.into_iter().find(|(_, is_used)| *is_used).map_or(Ok(()), |(name, _)| {
+        Err(AttemptError(format!("With raw: true, the host gets only the command, so {name} can't be used.")))
+    })
 }
 
 async fn destinations(run: &Attempt<'_>) -> Result<Vec<Destination>, AttemptError> {
@@ -154,10 +175,10 @@ fn check_node_credentials(run: &Attempt<'_>, login: &Object) -> Result<(), Attem
 /// Reads the action's script, to be copied into a directory of this execution.
 async fn read_script(run: &Attempt<'_>) -> Result<Script, AttemptError> {
     let file = run.entry_file(&run.pack_directory().await?)?;
-    let base = text(&run.parameters.runner, "dir").unwrap_or(DIRECTORY).trim_end_matches('/');
-    let directory = format!("{base}/{}", run.execution.id);
+    let parent = text(&run.parameters.runner, "dir").map(|dir| dir.trim_end_matches('/').to_owned());
+    let parent = parent.filter(|parent| parent != DIRECTORY);
     let collected = tokio::task::spawn_blocking(move || {
-        Script::collect(&file, directory).map_err(|error| AttemptError(format!("{}: {error}", file.display())))
+        Script::collect(&file, parent).map_err(|error| AttemptError(format!("{}: {error}", file.display())))
     });
     collected.await?
 }

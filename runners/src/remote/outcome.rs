@@ -20,6 +20,8 @@ pub enum CommandEnd {
     TimedOut(u64),
     /// Killed because the execution was stopped.
     Stopped,
+    /// The login shell is csh or fish, and has run no part of the line.
+    RejectedByShell,
     /// The connection failed, or the host's key or the credentials were rejected.
     Unreachable(String),
     /// The connection was lost, the host refused to run the command, or files could not be written to it.
@@ -71,6 +73,9 @@ impl HostOutcome {
                 Some(format!("Failed executing command on host \"{host}\" Command didn't finish in {seconds} seconds")),
             ),
             CommandEnd::Stopped => (-1, false, Some("the execution was stopped".to_owned())),
+            CommandEnd::RejectedByShell => {
+                (CONNECTION_CODE, false, Some("The login shell rejected the command.".to_owned()))
+            }
             CommandEnd::Unreachable(error) => (CONNECTION_CODE, false, Some(format!("Connection error. {error}"))),
             CommandEnd::Failed(error) => (CONNECTION_CODE, false, Some(error)),
         };

@@ -13,9 +13,9 @@ const MAX_UPLOAD_BYTES: u64 = 256 * 1024 * 1024;
 
 /// Files to copy into a directory on each host.
 pub struct Script {
-    /// Directory on the host, created for this execution and removed after it.
-    pub directory: String,
-    /// Subdirectories relative to `directory`, parents first.
+    /// The parameter `dir`, unless it has its default. Each execution gets a directory below it.
+    pub parent: Option<String>,
+    /// Subdirectories relative to the execution's directory, parents first.
     directories: Vec<String>,
     /// The script, and then its libraries.
     files: Vec<File>,
@@ -31,12 +31,12 @@ struct File {
 
 impl Script {
     /// Reads the script, and the directory `lib` beside it if there is one. Blocks.
-    pub fn collect(script: &Path, directory: String) -> std::io::Result<Self> {
+    pub fn collect(script: &Path, parent: Option<String>) -> std::io::Result<Self> {
         let name = script.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let script_file = File { path: name, bytes: blocking_read::read(script, MAX_UPLOAD_BYTES)?.into() };
         let mut left = MAX_UPLOAD_BYTES.saturating_sub(script_file.bytes.len() as u64);
         let mut collected =
-            Self { directory, directories: Vec::new(), files: vec![script_file], mentions: Mentions::default() };
+            Self { parent, directories: Vec::new(), files: vec![script_file], mentions: Mentions::default() };
         if let Some(library) = script.parent().map(|parent| parent.join("lib")).filter(|path| path.is_dir()) {
             collected.add(&library, "lib", &mut left)?;
         }
@@ -69,17 +69,16 @@ impl Script {
         Ok(())
     }
 
-    pub fn path(&self) -> String {
-        let name = self.files.first().map_or("", |file| file.path.as_str());
-        format!("{}/{name}", self.directory)
+    pub fn name(&self) -> &str {
+        self.files.first().map_or("", |file| file.path.as_str())
     }
 
-    pub fn add_to(&self, upload: &mut Upload<'_>) {
-        let path = |relative: &str| format!("{}/{relative}", self.directory);
-        upload.add_directory(&self.directory);
+    pub fn add_to(&self, upload: &mut Upload<'_>, directory: &str) {
+        let path = |relative: &str| format!("{directory}/{relative}");
         self.directories.iter().for_each(|directory| upload.add_directory(&path(directory)));
         self.files.iter().for_each(|file| upload.add_file(&path(&file.path), Content::Bytes(file.bytes.clone())));
-        upload.set_mode("744", &[self.path()]);
+        upload.set_mode("744", &[path(self.name())]);
+        upload.require_executable(&path(self.name()));
         // Library scripts may call each other. StackStorm makes all files of a pack executable on installation.
         upload.set_mode("755", &Vec::from_iter(self.files.iter().skip(1).map(|file| path(&file.path))));
     }
@@ -98,8 +97,8 @@ mod tests {
         for (path, text) in [("my script.sh", "a"), ("lib/x.sh", "b"), ("lib/sub dir/y", "c"), ("other", "d")] {
             std::fs::write(at(path), text).unwrap();
         }
-        let collected = Script::collect(&at("my script.sh"), "/tmp/e".to_owned()).unwrap();
-        assert_eq!(collected.path(), "/tmp/e/my script.sh");
+        let collected = Script::collect(&at("my script.sh"), None).unwrap();
+        assert_eq!(collected.name(), "my script.sh");
         assert_eq!(collected.directories, ["lib", "lib/sub dir"]);
         let mut files: Vec<_> = collected.files.iter().map(|file| file.path.as_str()).collect();
         files.sort_unstable();

@@ -3,7 +3,8 @@
 use russh::client::Msg;
 use russh::{Channel, ChannelMsg, ChannelReadHalf, Pty};
 
-use super::command::Line;
+use super::greeting::{GreetingFilter, Proof};
+use super::line::Line;
 use super::ssh::Connection;
 use crate::process::Capture;
 
@@ -40,13 +41,16 @@ pub async fn send(channel: &Channel<Msg>, line: &Line) -> Result<(), russh::Erro
 }
 
 /// Waits until the host closes the channel.
-pub async fn finish(channel: &mut ChannelReadHalf) -> StepOutcome {
+pub async fn finish(channel: &mut ChannelReadHalf, proof: &Proof) -> StepOutcome {
     let (mut code, mut stderr) = (None, Capture::new(MAX_STDERR_BYTES));
+    let (mut output, mut errors) = (GreetingFilter::new(proof), GreetingFilter::new(proof));
     loop {
         match channel.wait().await {
-            Some(ChannelMsg::ExtendedData { data, .. }) => stderr.push(&data),
+            Some(ChannelMsg::Data { data }) => drop(output.push(&data)),
+            Some(ChannelMsg::ExtendedData { data, .. }) => stderr.push(&errors.push(&data)),
             Some(ChannelMsg::ExitStatus { exit_status }) => code = Some(exit_status),
             Some(ChannelMsg::Close | ChannelMsg::Failure) | None => {
+                stderr.push(&errors.finish());
                 return StepOutcome { code, stderr: stderr.into_text() };
             }
             Some(_) => {}
@@ -54,8 +58,8 @@ pub async fn finish(channel: &mut ChannelReadHalf) -> StepOutcome {
     }
 }
 
-/// Returns `true` if a script runs and succeeds.
-pub async fn succeeds(connection: &Connection, script: &str) -> bool {
-    let Ok(channel) = start(connection, &Line::script(script)).await else { return false };
-    finish(&mut channel.split().0).await.code == Some(0)
+/// Runs a script on a host that has greeted. Returns `None` if it can't be started.
+pub async fn run(connection: &Connection, script: &str) -> Option<StepOutcome> {
+    let channel = start(connection, &Line::script(script)).await.ok()?;
+    Some(finish(&mut channel.split().0, &Proof::default()).await)
 }

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
 
-use super::command::{Command, Line};
+use super::command::Command;
+use super::greeting::Proof;
+use super::line::Line;
 use super::ssh::{Connection, Reuse, Route, SshClient};
 use super::step;
 use crate::shell::args::quote;
@@ -65,6 +67,8 @@ pub struct Sweep<'a> {
     pub client: &'a SshClient,
     pub route: &'a Route,
     pub command: &'a Command,
+    /// Only the sweep of a lost attempt begins without it.
+    pub proof: &'a Proof,
     /// Time between SIGTERM and SIGKILL.
     pub grace: Duration,
 }
@@ -76,6 +80,7 @@ impl Sweep<'_> {
         let purpose = Purpose::End(self.grace);
         let sweep = async {
             match self.run_on(connection, purpose).await {
+                _ if !self.proof.is_given() => None,
                 Some(code) => Some(code),
                 None => self.run_on(&self.connect().await?, purpose).await,
             }
@@ -117,21 +122,19 @@ impl Sweep<'_> {
         let text = |mode| script("ST2_ACTION_EXECUTION_ID", &self.command.execution.to_string(), purpose, mode);
         // Hosts report users who try sudo without the right to it, so it's only used after the command has used it.
         if !self.command.may_use_sudo() {
-            let code = exit_code(connection, Line::script(&text(Mode::First))).await?;
+            let code = self.exit_code(connection, Line::script(&text(Mode::First))).await?;
             if code != NEEDS_ROOT {
                 return Some(code);
             }
         }
-        let shell = if self.command.sudo { "bash" } else { "sh" };
-        let as_root = self.command.sudo_on_terminal(&format!("-- {shell} -c {}", quote(&text(Mode::Final))));
-        match exit_code(connection, as_root).await? {
+        match self.exit_code(connection, self.command.script_as_root(&text(Mode::Final))).await? {
             code @ (0 | STILL_RUNNING) => Some(code),
-            _ => exit_code(connection, Line::script(&text(Mode::WithoutRoot))).await,
+            _ => self.exit_code(connection, Line::script(&text(Mode::WithoutRoot))).await,
         }
     }
-}
 
-async fn exit_code(connection: &Connection, line: Line) -> Option<u32> {
-    let channel = timeout(SESSION_TIMEOUT, step::start(connection, &line)).await.ok()?.ok()?;
-    step::finish(&mut channel.split().0).await.code
+    async fn exit_code(&self, connection: &Connection, line: Line) -> Option<u32> {
+        let channel = timeout(SESSION_TIMEOUT, step::start(connection, &line)).await.ok()?.ok()?;
+        step::finish(&mut channel.split().0, self.proof).await.code.filter(|_| self.proof.is_given())
+    }
 }

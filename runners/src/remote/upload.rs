@@ -9,14 +9,18 @@ use bytes::Bytes;
 use russh::ChannelWriteHalf;
 use russh::client::Msg;
 
-use super::command::Line;
+use super::greeting::Proof;
+use super::line::Line;
 use super::ssh::Connection;
 use super::step::{self, StepOutcome};
+use super::workspace::Workspace;
 use crate::shell::args::quote;
 
 pub(super) const BLOCK_BYTES: u64 = 64 * 1024;
 /// Number of paths that one call of `chmod` gets.
 const MAX_ARGUMENTS: usize = 100;
+/// Exit code for a script's directory that can't be created.
+const TAKEN: u32 = 75;
 
 pub enum Content<'a> {
     Bytes(Bytes),
@@ -32,6 +36,14 @@ pub enum UploadError {
     Failed(u32, String),
     #[error("The host refused the command, or the connection was lost.")]
     NoAnswer,
+    /// The script's directory can't be created, perhaps because it exists.
+    #[error("{0}")]
+    Taken(String),
+    #[error(
+        "exit code {0}: {1}. The host has run a forced command instead, or it has no POSIX shell. It can take only \
+         commands, without scripts, files or sudo."
+    )]
+    NoShell(u32, String),
 }
 
 /// Files and directories that only the login user can reach.
@@ -39,6 +51,7 @@ pub enum UploadError {
 pub struct Upload<'a> {
     commands: Vec<String>,
     contents: Vec<Content<'a>>,
+    pub size: u64,
 }
 
 impl<'a> Upload<'a> {
@@ -62,6 +75,7 @@ impl<'a> Upload<'a> {
                 self.commands.push(format!("take {block} {count} {path}"));
             }
         }
+        self.size += size;
         self.contents.push(content);
     }
 
@@ -72,11 +86,26 @@ impl<'a> Upload<'a> {
         }
     }
 
-    /// Creates `directory`, which must not exist or need quotes, and then all files. The caller sets the deadline.
-    pub async fn send(&self, connection: &Connection, directory: &str) -> Result<(), UploadError> {
-        let commands = self.commands.join("\n");
+    /// Makes the upload fail on a file system that is mounted with `noexec`.
+    pub fn require_executable(&mut self, path: &str) {
+        let path = quote(path);
+        self.commands.push(format!("[ -x {path} ] || {{ echo {path}: Permission denied by noexec >&2; exit 126; }}"));
+    }
+
+    /// Creates the workspace with all files. If the host reports a failure, it has removed them. The caller sets the deadline.
+    pub async fn send(
+        &self,
+        connection: &Connection,
+        workspace: &Workspace<'_>,
+        proof: &Proof,
+    ) -> Result<(), UploadError> {
+        let (commands, directory, removal) = (self.commands.join("\n"), &workspace.directory, workspace.removal());
+        let claim = workspace.script_directory().map(quote).map_or_else(String::new, |path| {
+            format!(r#"own={path}; mkdir -p -- "${{own%/*}}/"; mkdir -- "$own" || exit {TAKEN}; "#)
+        });
         let line = Line::script(&format!(
-            "set -e; umask 077; mkdir {directory}; all={directory}/upload; cat >$all; exec <$all; rm $all; \
+            "set -e; umask 077; {claim}undo() {{ [ $? = 0 ] || {removal}; }}; trap undo EXIT; \
+             mkdir {directory}; all={directory}/upload; cat >$all; exec <$all; rm $all; \
              take() {{ log=$(dd bs=$1 count=$2 2>&1 >>\"$3\") || {{ echo \"$log\" >&2; exit 1; }}; }}; \
              commands=$(dd bs={} count=1 2>/dev/null); eval \"$commands\"",
             commands.len()
@@ -86,11 +115,13 @@ impl<'a> Upload<'a> {
         // A command that has failed reads no more, so its end is awaited meanwhile.
         let StepOutcome { code, stderr } = tokio::select! {
             biased;
-            outcome = step::finish(&mut reader) => outcome,
+            outcome = step::finish(&mut reader, proof) => outcome,
             Err(error) = self.write(&writer, commands) => return Err(error.into()),
         };
         match code {
+            Some(code) if !proof.is_given() => Err(UploadError::NoShell(code, stderr.trim_end().to_owned())),
             Some(0) => Ok(()),
+            Some(TAKEN) => Err(UploadError::Taken(stderr.trim_end().to_owned())),
             Some(code) => Err(UploadError::Failed(code, stderr.trim_end().to_owned())),
             None => Err(UploadError::NoAnswer),
         }

@@ -5,29 +5,55 @@ use std::time::Duration;
 use model::Id;
 use tokio::time::timeout;
 
+use super::script::Script;
 use super::ssh::Connection;
 use super::step;
 use crate::shell::args::quote;
 
 const REMOVE_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// Directories that any user can write to, in the order in which they are tried. The last is in memory, so it has room when
+/// the disk is full.
+const PARENTS: [&str; 3] = [super::DIRECTORY, "/var/tmp", IN_MEMORY];
+pub const IN_MEMORY: &str = "/dev/shm";
+
 pub struct Workspace<'a> {
     /// Private directory with an unpredictable name that needs no quotes. Several hosts may share a file system.
     pub directory: String,
     /// Stands for the directory of the input files in the parameters, which are rendered once for all hosts.
     placeholder: Option<&'a str>,
-    script_directory: Option<&'a str>,
+    /// The script's directory, which has the same name as with StackStorm, and its file's name.
+    script: Option<(String, &'a str)>,
 }
 
 impl<'a> Workspace<'a> {
-    pub fn new(execution: Id, placeholder: Option<&'a str>, script_directory: Option<&'a str>) -> Self {
-        let directory = format!("{}{:016x}", prefix(execution), rand::random::<u64>());
-        Self { directory, placeholder, script_directory }
+    pub fn new(parent: &str, execution: Id, placeholder: Option<&'a str>, script: Option<&'a Script>) -> Self {
+        let directory = format!("{parent}/.st2-{execution}-{:016x}", rand::random::<u64>());
+        let script =
+            script.map(|script| (format!("{}/{execution}", script.parent.as_deref().unwrap_or(parent)), script.name()));
+        Self { directory, placeholder, script }
     }
 
-    /// Returns a pattern for the workspaces of an execution, with which to remove those of a lost attempt.
-    pub fn any(execution: Id, script_directory: Option<&'a str>) -> Self {
-        Self { directory: format!("{}*", prefix(execution)), placeholder: None, script_directory }
+    /// Returns the directories in which to try to create a workspace.
+    pub fn parents(script: Option<&Script>) -> impl Iterator<Item = &str> {
+        let chosen =
+            script.and_then(|script| script.parent.as_deref()).filter(|dir| dir.starts_with('/') && quote(dir) == *dir);
+        chosen.into_iter().chain(PARENTS.into_iter().filter(move |parent| Some(*parent) != chosen))
+    }
+
+    /// Gives the script a directory of its own, because another host on the same file system has taken the usual one.
+    pub fn rename_script_directory(&mut self) {
+        if let Some((directory, _)) = &mut self.script {
+            *directory = format!("{directory}-{:016x}", rand::random::<u64>());
+        }
+    }
+
+    pub fn script_directory(&self) -> Option<&str> {
+        self.script.as_ref().map(|(directory, _)| directory.as_str())
+    }
+
+    pub fn script(&self) -> Option<String> {
+        self.script.as_ref().map(|(directory, name)| format!("{directory}/{name}"))
     }
 
     pub fn input(&self) -> String {
@@ -49,17 +75,25 @@ impl<'a> Workspace<'a> {
 
     /// Returns the command that removes all files.
     pub fn removal(&self) -> String {
-        format!("rm -rf -- {} {}", self.directory, self.script_directory.map(quote).unwrap_or_default())
+        format!("rm -rf -- {} {}", self.directory, self.script_directory().map(quote).unwrap_or_default())
     }
 
-    /// Removes all files. A failure is logged.
-    pub async fn remove(&self, connection: &Connection, host: &str) {
-        if timeout(REMOVE_TIMEOUT, step::succeeds(connection, &self.removal())).await != Ok(true) {
-            tracing::warn!(host, path = self.directory, "files of an action are left behind");
+    /// Returns the command that removes the files of a lost attempt, wherever they are.
+    pub fn removal_of_any(execution: Id, script: Option<&Script>) -> String {
+        let mut paths = Vec::from_iter(Self::parents(script).map(|parent| format!("{parent}/.st2-{execution}-*")));
+        if let Some(script) = script {
+            let parents = script.parent.as_deref().map_or(PARENTS.to_vec(), |parent| vec![parent]);
+            let directories = parents.iter().map(|parent| quote(&format!("{parent}/{execution}")));
+            paths.extend(directories.map(|directory| format!("{directory} {directory}-{}", "[0-9a-f]".repeat(16))));
         }
+        format!("rm -rf -- {}", paths.join(" "))
     }
 }
 
-fn prefix(execution: Id) -> String {
-    format!("/tmp/.st2-{execution}-")
+/// Runs a command that removes files. A failure is logged.
+pub async fn remove(connection: &Connection, host: &str, removal: &str) {
+    let outcome = timeout(REMOVE_TIMEOUT, step::run(connection, removal)).await;
+    if !matches!(outcome, Ok(Some(step::StepOutcome { code: Some(0), .. }))) {
+        tracing::warn!(host, removal, "files of an action are left behind");
+    }
 }

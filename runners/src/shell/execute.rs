@@ -8,7 +8,7 @@ use model::Object;
 use serde_json::Value;
 use tokio::sync::watch;
 
-use super::args::{quote, script_arguments, script_variables};
+use super::args::script_variables;
 use super::outcome;
 use crate::attempt_files::FileOwner;
 use crate::blocking_read;
@@ -85,11 +85,11 @@ pub async fn execute(run: &mut Attempt<'_>, command: &str, debug: bool) -> Resul
     Ok(ending)
 }
 
-/// Returns the command line that runs the script at `path` with the action's parameters as arguments.
-pub fn script_line(run: &Attempt<'_>, path: &str) -> String {
+/// Returns the rest of a script's command line, after its path.
+pub fn script_arguments(run: &Attempt<'_>) -> String {
     let kwarg_op = run.parameters.runner.get("kwarg_op").and_then(Value::as_str).unwrap_or("--");
-    let arguments = script_arguments(&run.action.parameters, &run.parameters.action, kwarg_op);
-    if arguments.is_empty() { quote(path) } else { format!("{} {arguments}", quote(path)) }
+    let arguments = super::args::script_arguments(&run.action.parameters, &run.parameters.action, kwarg_op);
+    if arguments.is_empty() { arguments } else { format!(" {arguments}") }
 }
 
 /// Returns a string parameter, unless it is empty.

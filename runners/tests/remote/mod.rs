@@ -9,6 +9,7 @@ mod reuse;
 mod scripts;
 mod secrets;
 mod stopping;
+mod unlike_hosts;
 mod waiting;
 
 use std::path::Path;

@@ -55,7 +55,10 @@ async fn failed_copy_is_reported() {
     assert_eq!(status, Status::Failed);
     let host = &result["127.0.0.1"];
     let error = host["error"].as_str().unwrap();
-    assert_eq!(error, "Failed copying content to remote boxes. exit code 1: full", "{result}");
+    assert!(
+        error.starts_with("Failed copying content to remote boxes. exit code 1: full. The host has run a forced"),
+        "{result}"
+    );
     assert_eq!((&host["return_code"], &host["timeout"]), (&json!(255), &json!(false)));
 }
 

@@ -1,4 +1,4 @@
-//! Debian's sshd as a child process, with its own port, host key and authorized key.
+//! Debian's sshd or Dropbear as a child process, with its own port, host key and authorized key.
 
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
@@ -12,6 +12,21 @@ const PROGRAMS: [&str; 3] = ["/usr/sbin/sshd", "/usr/local/sbin/sshd", "/usr/bin
 /// User and password of an sshd with its own user.
 pub const USER: &str = "squall-probe";
 pub const PASSWORD: &str = "open sesame";
+
+/// The ways in which hosts with a user of their own differ.
+#[derive(Debug, Clone, Copy)]
+pub struct Machine<'a> {
+    pub is_dropbear: bool,
+    pub login_shell: &'a str,
+    /// Commands that change the host's own mounts.
+    pub mounts: &'a str,
+}
+
+impl Default for Machine<'_> {
+    fn default() -> Self {
+        Self { is_dropbear: false, login_shell: "/bin/bash", mounts: "" }
+    }
+}
 
 pub struct Sshd {
     process: Child,
@@ -40,6 +55,11 @@ impl Sshd {
     ///
     /// Also returns `None` if that user can't be created, which requires root, `unshare` and sudo.
     pub fn with(address: &str, more: &str, sudoers: Option<&str>) -> Option<Self> {
+        Self::on(Machine::default(), address, more, sudoers)
+    }
+
+    /// Like [`Self::with`]. Dropbear ignores `more`.
+    pub fn on(machine: Machine<'_>, address: &str, more: &str, sudoers: Option<&str>) -> Option<Self> {
         let is_root = output("id", &["-u"]) == "0";
         if sudoers.is_some() && !(is_root && Path::new("/etc/sudoers").exists()) {
             reference::skip(if is_root { reference::Missing::Program("sudo") } else { reference::Missing::Root });
@@ -49,7 +69,14 @@ impl Sshd {
             reference::skip(reference::Missing::Program("sshd"));
             return None;
         };
-        let directory = tempfile::tempdir().unwrap();
+        let program = if machine.is_dropbear { "/usr/sbin/dropbear" } else { program };
+        if let Some(missing) = [program, machine.login_shell].into_iter().find(|path| !Path::new(path).exists()) {
+            reference::skip(reference::Missing::Program(missing));
+            return None;
+        }
+        // The host's mounts may hide the usual places.
+        let directory =
+            if machine.mounts.is_empty() { tempfile::tempdir() } else { tempfile::tempdir_in("/dev/shm") }.unwrap();
         let at = |name: &str| directory.path().join(name);
         keygen(&at("host"), "ed25519", "");
         keygen(&at("key"), "ed25519", "");
@@ -74,16 +101,21 @@ impl Sshd {
         let log = std::fs::File::create(at("log")).unwrap();
         let mut command = match sudoers {
             None => Command::new(program),
-            Some(sudoers) => with_user(directory.path(), sudoers, program),
+            Some(sudoers) => with_user(directory.path(), machine, sudoers, program),
         };
-        let process = command
-            .args(["-D", "-e", "-f"])
-            .arg(at("config"))
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(log)
-            .spawn()
-            .unwrap();
+        if machine.is_dropbear {
+            output("dropbearkey", &["-t", "ed25519", "-f", &at("dropbear").to_string_lossy()]);
+            std::fs::create_dir_all(at("home/.ssh")).unwrap();
+            std::fs::hard_link(at("authorized"), at("home/.ssh/authorized_keys")).unwrap();
+            command
+                .args(["-F", "-E", "-s", "-p", &format!("{address}:{port}"), "-r"])
+                .arg(at("dropbear"))
+                .arg("-P")
+                .arg(at("dropbear.pid"));
+        } else {
+            command.args(["-D", "-e", "-f"]).arg(at("config"));
+        }
+        let process = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn().unwrap();
         let sshd = Self { process, port, user, directory };
         let deadline = Instant::now() + Duration::from_secs(20);
         while TcpStream::connect(("127.0.0.1", port)).is_err() {
@@ -117,7 +149,12 @@ impl Sshd {
 
     /// Returns the number of successful logins so far.
     pub fn logins(&self) -> usize {
-        self.log().lines().filter(|line| line.starts_with("Accepted ") && line.contains(" ssh2")).count()
+        self.log()
+            .lines()
+            .filter(|line| {
+                (line.starts_with("Accepted ") && line.contains(" ssh2")) || line.contains(" auth succeeded ")
+            })
+            .count()
     }
 
     /// Returns the number of commands so far.
@@ -143,12 +180,14 @@ impl Sshd {
 }
 
 /// Returns a command that runs the program with its own versions of the system's user files.
-fn with_user(directory: &Path, sudoers: &str, program: &str) -> Command {
+fn with_user(directory: &Path, machine: Machine<'_>, sudoers: &str, program: &str) -> Command {
     std::fs::set_permissions(directory, PermissionsExt::from_mode(0o755)).unwrap();
     let hash = output("openssl", &["passwd", "-6", PASSWORD]);
-    let mut script = "set -e\n".to_owned();
+    let (mut script, shell) = (format!("set -e\n{}\n", machine.mounts), machine.login_shell);
+    let home = if machine.is_dropbear { directory.join("home") } else { PathBuf::from("/tmp") };
     for (name, mode, line) in [
-        ("passwd", 0o644, format!("{USER}:x:61234:61234::/tmp:/bin/bash\n")),
+        ("passwd", 0o644, format!("{USER}:x:61234:61234::{}:{shell}\n", home.display())),
+        ("shells", 0o644, format!("{shell}\n")),
         ("group", 0o644, format!("{USER}:x:61234:\n")),
         ("shadow", 0o600, format!("{USER}:{hash}:19000:0:99999:7:::\n")),
         ("sudoers", 0o440, format!("Defaults env_reset, !lecture, passwd_tries=1\n{sudoers}\n")),
@@ -176,7 +215,7 @@ impl Drop for Sshd {
 /// Kills the process of a test's sshd that serves the connection of this process.
 pub fn drop_connection(pid: &str) {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
-    if stat.contains("(sshd") {
+    if stat.contains("(sshd") || stat.contains("(dropbear") {
         output("kill", &["-KILL", pid]);
     } else {
         drop_connection(stat.split(' ').nth(3).unwrap());

@@ -1,4 +1,4 @@
-//! What each runner can do, and what each of its parameters controls. Admission, sharing, freezes, validation and the
+//! The capabilities of each runner, and the effect of each parameter. Admission, sharing, freezes, validation and the
 //! generator of script actions read these declarations.
 //!
 //! They are part of the program and not of the stored runner types, which a node of an earlier release would overwrite.
@@ -11,7 +11,7 @@ use serde_json::Value;
 
 pub use self::control::{Control, Shell, has_listed_values};
 use crate::Action;
-use crate::schema::Passing;
+use crate::schema::{Passing, shadows_runner};
 
 /// Controls, each with the names of the parameters that have it.
 type Parameters = &'static [(Control, &'static [&'static str])];
@@ -123,6 +123,7 @@ impl Action {
     /// Returns the control of a parameter of the runner or of a bundled action.
     pub fn declared_control(&self, parameter: &str) -> Option<Control> {
         declared_control(&self.reference, &self.runner_type, parameter)
+            .filter(|_| !shadows_runner(&self.parameters, parameter))
     }
 
     /// Returns the control of any parameter of the action or its runner.

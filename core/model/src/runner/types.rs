@@ -118,6 +118,7 @@ pub(super) fn find(runner_type: &str) -> Option<Capabilities> {
                 (Account, &["sudo"]),
                 (Environment, &["env"]),
                 (ShellDirectory, &["cwd"]),
+                (Code, &["raw"]),
                 (Hosts, &["hosts"]),
                 (Account, &["username"]),
                 (Address, &["port", "bastion_host"]),

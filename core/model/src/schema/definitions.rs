@@ -81,7 +81,7 @@ pub fn check_overrides(
 ) -> Result<(), SchemaError> {
     for (name, schema) in action {
         let Some(fields) = schema.as_object() else { continue };
-        let base = runner.get(name);
+        let base = runner.get(name).filter(|_| !shadows_runner(action, name));
         if let Some(base) = base {
             for (attribute, value) in fields {
                 let same = base.get(attribute).unwrap_or(&Value::Null) == value;
@@ -112,12 +112,38 @@ fn check_immutable(name: &str, base: Option<&Value>, fields: &Object) -> Result<
     Ok(())
 }
 
+/// Returns `true` if an action has its own use for the name of a switch that only Squall's runners have: it gives the
+/// parameter another type, passes it on, or reads it in a template. The runner then doesn't see it.
+pub fn shadows_runner(action: &Object, name: &str) -> bool {
+    let schema = action.get(name).filter(|_| matches!(name, "raw" | "reuse_connection"));
+    let Some(Value::Object(fields)) = schema else { return false };
+    let is_own = |(attribute, value): (&String, &Value)| match attribute.as_str() {
+        "type" => value != "boolean",
+        "default" => !value.is_boolean() && !value.is_null() && !value.as_str().is_some_and(|text| text.contains("{{")),
+        other => !OVERRIDABLE.contains(&other),
+    };
+    let reads = |text: &str| {
+        let words = |tag: &'_ str, skipped| {
+            tag.split(|c: char| !c.is_alphanumeric() && c != '_')
+                .filter(|word| !word.is_empty())
+                .skip(skipped)
+                .any(|word| word == name)
+        };
+        // The first word of a statement is its keyword, as in `{% raw %}`.
+        [("{{", "}}", 0), ("{%", "%}", 1)].into_iter().any(|(open, close, skipped)| {
+            text.split(open).skip(1).filter_map(|rest| rest.split(close).next()).any(|tag| words(tag, skipped))
+        })
+    };
+    fields.iter().any(is_own)
+        || action.iter().any(|(other, schema)| other != name && crate::has_text(&schema["default"], &reads))
+}
+
 /// Merges an action's parameter definitions into its runner's; returns the effective definitions.
 pub fn effective_parameters(runner: &Object, action: &Object) -> Object {
     let mut merged = runner.clone();
     for (name, schema) in action {
         match (merged.get_mut(name), schema) {
-            (Some(Value::Object(base)), Value::Object(over)) => {
+            (Some(Value::Object(base)), Value::Object(over)) if !shadows_runner(action, name) => {
                 base.extend(over.iter().map(|(k, v)| (k.clone(), v.clone())));
             }
             // An empty definition keeps the runner's.

@@ -26,7 +26,7 @@ use error::best_match;
 use validator::check_root;
 
 pub use choices::{Choice, ChoiceList, ChoiceSource, InvalidChoices};
-pub use definitions::{DEFINITION, check_overrides, check_parameter_schemas, effective_parameters};
+pub use definitions::{DEFINITION, check_overrides, check_parameter_schemas, effective_parameters, shadows_runner};
 pub use error::{SchemaError, ViolationKind};
 pub use formats::check_formats;
 pub use mask::{MASK, item_schema, mask, property_schemas, restore};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use expr::params::{FinalParameters, reads_variable};
 use model::execution::restricted::RestrictedInput;
-use model::runner::{Control, has_listed_values};
+use model::runner::{Control, Shell, has_listed_values};
 use model::{Execution, Object, OwnedPrincipal, has_text};
 
 use super::ExecutionRequest;
@@ -113,9 +113,17 @@ pub(crate) async fn require_values(
             add_given(services, &workflow, &mut texts)?;
         }
     }
+    // Any shell may read a raw command.
+    let is_raw = parameters.runner.get("raw").is_some_and(|raw| raw == true);
     for (name, control) in controlling(plan, execution) {
         let value = parameters.runner.get(name).or_else(|| parameters.action.get(name));
-        if let Some(misuse) = value.and_then(|value| texts.misuse(control, value, input.given.contains(name))) {
+        let readings = match control {
+            Control::Command(_) if is_raw => &[Shell::Posix, Shell::Cmd, Shell::PowerShell].map(Control::Command)[..],
+            _ => &[control],
+        };
+        if let Some(misuse) =
+            readings.iter().find_map(|control| texts.misuse(*control, value?, input.given.contains(name)))
+        {
             return Err(
                 Denial::CallerValue { action: execution.action.clone(), parameter: name.clone(), misuse }.into()
             );

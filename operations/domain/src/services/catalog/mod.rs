@@ -54,7 +54,10 @@ pub struct Plan {
 }
 
 impl Plan {
-    pub fn new(action: Arc<Action>, runner: Arc<RunnerType>) -> Self {
+    pub fn new(action: Arc<Action>, mut runner: Arc<RunnerType>) -> Self {
+        for name in action.parameters.keys().filter(|name| model::schema::shadows_runner(&action.parameters, name)) {
+            Arc::make_mut(&mut runner).runner_parameters.shift_remove(name);
+        }
         let mut parameters = effective_parameters(&runner.runner_parameters, &action.parameters);
         durations::add_maximums(&mut parameters, &action, &runner);
         for schema in parameters.values_mut().filter(|schema| expr::params::takes_structures(schema)) {

@@ -1,0 +1,42 @@
+//! The way in which sudo is called. If it refuses the default, the host gets the command again in another way.
+
+use super::outcome::{CommandEnd, HostOutcome};
+use super::ssh::Connection;
+use super::step;
+use super::workspace::Workspace;
+
+#[derive(Debug, Clone, Copy, Default)]
+pub struct SudoCall {
+    /// Set without a password, as in StackStorm, and if `sudoers` has `requiretty`.
+    pub needs_terminal: bool,
+    /// `sudoers` lacks `SETENV`. The action's own variables arrive anyway.
+    pub resets_environment: bool,
+}
+
+impl SudoCall {
+    /// Returns the option that keeps the login's variables. sudo-rs would answer `-E` with a warning.
+    pub const fn environment_option(self) -> &'static str {
+        if self.resets_environment { "" } else { "$(sudo -V 2>&1 | grep -q ^sudo-rs || echo -E)" }
+    }
+
+    /// Returns the call to try after this one has had an outcome; `None` unless sudo has refused it.
+    pub async fn after(
+        self,
+        outcome: &HostOutcome,
+        connection: &Connection,
+        workspace: &Workspace<'_>,
+    ) -> Option<Self> {
+        if outcome.end != CommandEnd::Exited(1) {
+            return None;
+        }
+        // A command that has begun has removed the file. The first message may have been in any language.
+        let (file, option) = (workspace.environment(), self.environment_option());
+        let check = format!("test -f {file} || exit; LC_ALL=C sudo -n {option} -- bash -c :; true");
+        let answer = step::run(connection, &check).await.filter(|answer| answer.code == Some(0))?;
+        let says = |text| [&answer.stderr, &outcome.stdout, &outcome.stderr].iter().any(|output| output.contains(text));
+        if !self.resets_environment && says("preserve the environment") {
+            return Some(Self { resets_environment: true, ..self });
+        }
+        (!self.needs_terminal && says("must have a tty")).then_some(Self { needs_terminal: true, ..self })
+    }
+}
