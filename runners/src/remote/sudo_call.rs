@@ -15,8 +15,9 @@ pub struct SudoCall {
 
 impl SudoCall {
     /// Returns the option that keeps the login's variables. sudo-rs would answer `-E` with a warning.
+    /// The program is searched for that name, because `sudo -V` may wait for a name server.
     pub const fn environment_option(self) -> &'static str {
-        if self.resets_environment { "" } else { "$(sudo -V 2>&1 | grep -q ^sudo-rs || echo -E)" }
+        if self.resets_environment { "" } else { "$(grep -qs sudo-rs \"$(command -v sudo)\" || echo -E)" }
     }
 
     /// Returns the call to try after this one has had an outcome; `None` unless sudo has refused it.

@@ -45,6 +45,9 @@ pub async fn execute(run: &mut Attempt<'_>, command: &str, debug: bool) -> Resul
     users.add_variables(given, sudo, &mut environment);
     run.prepare_files(FileOwner::new(line.user.as_ref(), line.uses_sudo)).await?;
     environment.extend(run.environment(debug).await?);
+    if line.uses_sudo {
+        users.list_kept_variables(&mut environment);
+    }
     let group = run.host.group(run.execution.id.to_string()).await?;
     let cwd = match text(&run.parameters.runner, "cwd") {
         Some(cwd) => Some(run.directory(cwd).await),

@@ -12,6 +12,9 @@ use crate::runner::AttemptError;
 /// Prefix of commands after sudo with a password. sudo leaves the password in the input if it doesn't ask for it.
 pub const NO_INPUT: &str = "exec </dev/null; ";
 
+/// Variable that lists the variables which sudo-rs is to keep.
+const KEPT_NAMES: &str = "SQUALL_KEPT_VARIABLES";
+
 /// Shell that exists on every machine.
 const SH: &str = "/bin/sh";
 
@@ -23,6 +26,8 @@ pub struct RunAs {
     switch_to: Option<SystemUser>,
     /// Path of `sudo`, if there is one.
     sudo: Option<&'static str>,
+    /// Set for sudo-rs, which ignores `-E`. The original sudo would log the values of variables that are named instead.
+    names_variables: bool,
     /// Path of `bash`, unless the node runs as the system user.
     bash: Option<&'static str>,
     /// Actions must not run as the node's own user.
@@ -71,10 +76,12 @@ impl RunAs {
             tracing::warn!(system_user, "shell actions run as the node's own user: NoNewPrivileges rules out sudo");
             switch_to = None;
         }
+        let sudo = existing(&["/usr/bin/sudo", "/bin/sudo", "/usr/local/bin/sudo"]);
         Self {
             is_root,
             switch_to,
-            sudo: existing(&["/usr/bin/sudo", "/bin/sudo", "/usr/local/bin/sudo"]),
+            sudo,
+            names_variables: sudo.is_some_and(is_sudo_rs),
             bash: existing(&["/bin/bash", "/usr/bin/bash"]).filter(|_| !is_own),
             is_required: required,
             missing,
@@ -105,6 +112,17 @@ impl RunAs {
         environment.extend(given.into_iter().filter(|(name, _)| has_all || !is_early_variable(name)));
     }
 
+    /// Completes the environment of a line that uses sudo. As with `-E`, sudo itself sets the search path and the user.
+    pub fn list_kept_variables(&self, environment: &mut Environment) {
+        if self.names_variables {
+            let is_kept = |name: &&str| {
+                !["LOGNAME", "PATH", "USER"].contains(name) && !name.starts_with("SUDO_") && !is_early_variable(name)
+            };
+            let names = Vec::from_iter(environment.keys().map(String::as_str).filter(is_kept)).join(",");
+            environment.insert(KEPT_NAMES.to_owned(), names);
+        }
+    }
+
     /// Builds the command line that runs `command` as the system user, or as root with `sudo`.
     pub fn line(&self, command: &str, sudo: bool, password: Option<&str>) -> Line {
         // A node that runs as root needs no sudo to change the user. If the system user is required, an action with sudo
@@ -129,9 +147,15 @@ impl RunAs {
         let password = password.filter(|password| !password.is_empty());
         let (ask, before) = if password.is_some() { ("-S ", NO_INPUT) } else { ("", "") };
         let program = self.sudo.unwrap_or("sudo");
-        let command = format!("{program} {ask}-E{as_user} -- bash -c {}", quote(&format!("{before}{command}")));
+        let keep = if self.names_variables { format!("--preserve-env=\"${KEPT_NAMES}\"") } else { "-E".to_owned() };
+        let command = format!("{program} {ask}{keep}{as_user} -- bash -c {}", quote(&format!("{before}{command}")));
         Line { stdin: password.map(|password| format!("{password}\n\n")), uses_sudo: true, ..Line::new(SH, command) }
     }
+}
+
+/// Reads the program, because `sudo -V` may wait for a name server.
+fn is_sudo_rs(program: &str) -> bool {
+    std::fs::read(program).is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains("sudo-rs"))
 }
 
 /// Returns `true` for variables that change the shell or C library before `sudo`, which drops them as well.
@@ -164,7 +188,15 @@ mod tests {
     /// Returns an ordinary node user on a machine with sudo.
     fn switching_to(user: Option<SystemUser>) -> RunAs {
         let sudo = Some("/usr/bin/sudo");
-        RunAs { is_root: false, switch_to: user, sudo, bash: None, is_required: false, missing: None }
+        RunAs {
+            is_root: false,
+            switch_to: user,
+            sudo,
+            names_variables: false,
+            bash: None,
+            is_required: false,
+            missing: None,
+        }
     }
 
     #[test]
