@@ -17,9 +17,12 @@ pub(super) async fn check(file: &Path) -> Finding {
         Ok(ConfigState::ReadByOpenSsh { included_files }) => {
             Finding::ok("ssh", format!("OpenSSH accepts {name} (included files: {included_files})"))
         }
-        Ok(ConfigState::ReadByNode) => {
-            Finding::ok("ssh", format!("Squall reads {name} itself, because OpenSSH's client isn't installed"))
-        }
+        Ok(ConfigState::ReadByNode) => Finding::ok(
+            "ssh",
+            format!(
+                "Squall reads {name} itself, because OpenSSH's client isn't installed or the node's user has no account"
+            ),
+        ),
         Err(error) => Finding::failure(
             "ssh",
             error.to_string(),

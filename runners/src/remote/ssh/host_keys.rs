@@ -24,7 +24,7 @@ const MAX_INDEXED_FILES: usize = 1_000;
 pub enum HostKeyError {
     #[error("there is no file of known hosts to check the host's key against")]
     NoFile,
-    #[error("{}: {error}", file.display())]
+    #[error("{}: {error}. Check ssh.known_hosts", file.display())]
     Inaccessible { file: PathBuf, error: std::io::Error },
     #[error("The host's key {fingerprint} is revoked in {}", file.display())]
     Revoked { fingerprint: String, file: PathBuf },

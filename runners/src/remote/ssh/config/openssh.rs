@@ -113,6 +113,10 @@ async fn ask(file: &SourceFile, target: &Target, options: &QueryOptions) -> Resu
         io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied => ConfigError::NoClient,
         _ => ConfigError::ClientFailed(error),
     })?;
+    // OpenSSH refuses to start for a user without an account, as in many containers.
+    if !output.status.success() && String::from_utf8_lossy(&output.stderr).contains("No user exists for uid") {
+        return Err(ConfigError::NoClient);
+    }
     Ok(Answer {
         is_success: output.status.success(),
         settings: String::from_utf8_lossy(&output.stdout).into_owned(),
