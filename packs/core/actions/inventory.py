@@ -18,7 +18,7 @@ RESOLVER = Path(__file__).with_name("inventory_resolver") / "playbook"
 # Ansible words this error like its warning.
 MISMATCH = "Could not match supplied host pattern, ignoring"
 HOST_NAME = re.compile(r"\w[\w.-]*")
-USER_NAME = re.compile(r"\w[\w.@\\$-]*")
+USER_NAME = re.compile(r"\w[\w.@\\$+-]*")
 SSH_CONNECTIONS = {"libssh", "mitogen_ssh", "netconf", "network_cli", "paramiko", "paramiko_ssh", "smart", "ssh"}
 NETWORK_CONNECTIONS = SSH_CONNECTIONS | {"grpc", "httpapi", "psrp", "winrm"}
 
@@ -37,9 +37,9 @@ class Inventory(Action):
         except InventoryError as error:
             print(error, file=sys.stderr)
             return False, None
-        for host, target in zip(hosts, targets):
-            if target is None:
-                print(f'Host "{host.name}" has no SSH address: its connection is "{host.connection}".', file=sys.stderr)
+        for host in hosts:
+            if reason := host.obstacle():
+                print(f'Host "{host.name}" has no SSH address: {reason}.', file=sys.stderr)
         return True, {"hosts": [host.name for host in hosts], "addresses": addresses, "targets": targets}
 
 
@@ -52,6 +52,7 @@ class Host:
     host: str
     port: int | None
     remote_user: str | None
+    user_error: str | None = None
 
     def address(self) -> str | None:
         """Returns `host[:port]`, or `None` if the host isn't reached over the network, such as a container."""
@@ -66,12 +67,20 @@ class Host:
             raise self.invalid("port", self.port)
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
 
-    def target(self) -> str | None:
-        """Returns `[user@]host[:port][ as name]` for the remote runners, or `None` if the host isn't reached over SSH."""
+    def obstacle(self) -> str | None:
+        """Returns the reason why the remote runners can't log in as Ansible would."""
         if self.connection not in SSH_CONNECTIONS:
-            return None
+            return f'its connection is "{self.connection}"'
+        if self.user_error:
+            return f"its user can't be resolved: {self.user_error.rstrip('.')}"
         if self.remote_user and not USER_NAME.fullmatch(self.remote_user):
-            raise self.invalid("user", self.remote_user)
+            return f"its user is invalid: {self.remote_user!r}"
+        return None
+
+    def target(self) -> str | None:
+        """Returns `[user@]host[:port][ as name]` for the remote runners, or `None` if there is an obstacle."""
+        if self.obstacle():
+            return None
         user = f"{self.remote_user}@" if self.remote_user else ""
         label = f" as {self.name}" if self.name != self.host and HOST_NAME.fullmatch(self.name) else ""
         return f"{user}{self.address()}{label}"

@@ -16,6 +16,9 @@ box ansible_connection=community.docker.docker
 [broken]
 undefined ansible_host={{missing}}
 two ansible_host=a-1,b-1
+[users]
+play ansible_user={{deploy_user}}
+router ansible_user=admin+cet512w
 [canary]
 ";
 
@@ -34,6 +37,14 @@ async fn resolves_hosts(ansible: Ansible) -> Result<()> {
         "targets": [canary, "127.0.0.2:2222 as web2", "web4", "ana@[::1]:2223 as old", "named.example.test as named", null],
     });
     assert_eq!(found["result"]["result"], expected, "{found}");
+
+    let found = bed.ends("core.inventory", input("users")).await?;
+    let names = ["play", "router"];
+    assert_eq!(
+        found["result"]["result"],
+        json!({"hosts": names, "addresses": names, "targets": [null, "admin+cet512w@router"]}),
+        "{found}"
+    );
 
     let remote = |hosts| json!({"hosts": hosts, "private_key": sshd.key(), "cmd": "id -un"});
     let ran = bed.ends("core.remote", remote(json!([canary]))).await?;

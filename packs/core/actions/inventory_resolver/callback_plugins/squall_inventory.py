@@ -12,7 +12,7 @@ from ansible.plugins.callback import CallbackBase
 from ansible.plugins.loader import connection_loader
 from ansible.template import Templar
 
-OPTIONS = ("host", "port", "remote_user")
+OPTIONS = ("host", "port")
 
 
 class CallbackModule(CallbackBase):
@@ -47,9 +47,16 @@ def settings(play: Any, host: Any) -> dict[str, object]:
         value = constants.config.get_config_value(name, plugin_type="connection", plugin_name="ssh", variables=given)
         return value if value is None or name == "port" else str(value)
 
+    # A play may define the variables or have the vault's password. Only SSH targets need the user.
+    user: dict[str, object]
+    try:
+        user = {"remote_user": option("remote_user")}
+    except AnsibleError as error:
+        user = {"remote_user": None, "user_error": " ".join(str(error).split())}
     try:
         connection = str(templar.template(variables.get("ansible_connection", constants.DEFAULT_TRANSPORT)))
-        return {"name": host.name, "connection": connection.rpartition(".")[2], **{name: option(name) for name in OPTIONS}}
+        address = {name: option(name) for name in OPTIONS}
+        return {"name": host.name, "connection": connection.rpartition(".")[2], **address, **user}
     except AnsibleError as error:
         reason = " ".join(str(error).split())
     raise AnsibleError(f'The address of host "{host.name}" can\'t be resolved: {reason}')
