@@ -26,12 +26,17 @@ MAX_MEMORY_BYTES = 1 << 30
 def compile_tree(root: str) -> None:
     """Compiles the files whose bytecode is missing or outdated, and skips those for which that is impossible."""
     for path, directories, names, directory in os.fwalk(root):
-        directories[:] = [name for name in directories if name != CACHE and not name.startswith(".")]
+        directories[:] = [name for name in directories if _has_modules(os.path.join(path, name))]
         for name in names:
             if name.endswith(".py"):
                 # The action that imports an invalid file reports the error.
                 with contextlib.suppress(OSError, SyntaxError, ValueError, RecursionError, MemoryError):
                     _compile_file(directory, path, name)
+
+
+def _has_modules(directory: str) -> bool:
+    """Returns `False` for a folder whose Python files may be data, such as templates. Actions list and copy these."""
+    return os.path.basename(directory) == "lib" or os.path.lexists(os.path.join(directory, "__init__.py"))
 
 
 def _compile_file(directory: int, path: str, name: str) -> None:

@@ -57,6 +57,12 @@ class Compiled(unittest.TestCase):
         os.mkfifo(self.root / "pipe.py")
         self.assertEqual(sorted(file.name.split(".")[0] for file in self.compile()), ["exits", "helper"])
 
+    def test_folders_with_data_stay_as_they_are(self):
+        for file in ("templates/settings.py", "templates/app/__init__.py", "lib/client/__init__.py"):
+            (self.root / file).parent.mkdir(exist_ok=True)
+            (self.root / file).touch()
+        self.assertEqual(sorted(file.parent.parent.name for file in self.compile()), ["client", "lib"])
+
     def test_links_are_not_followed(self):
         (self.outside / "secret.py").write_text("KEY = 1")
         (self.root / "file.py").symlink_to(self.outside / "secret.py")
