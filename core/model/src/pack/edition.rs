@@ -33,11 +33,13 @@ impl FromStr for Edition {
 }
 
 impl Edition {
-    /// Reads the fields of `pack.yaml`. Returns `None` unless `edition` is a number: StackStorm ignores the field, so a pack
-    /// may use it for something else.
+    /// Reads the fields of `pack.yaml`. Returns `None` unless `edition` is a small number: StackStorm ignores the field, so a
+    /// pack may use it for something else, such as a year.
     pub fn from_manifest(manifest: &Object) -> Result<Option<Self>, UnknownEditionError> {
         let text = manifest.get("edition").map(pycompat::to_str);
-        text.filter(|text| text.trim().parse::<f64>().is_ok()).map(|text| text.parse()).transpose()
+        text.filter(|text| text.trim().parse::<f64>().is_ok_and(|number| number < 100.0))
+            .map(|text| text.parse())
+            .transpose()
     }
 
     pub fn behavior(self) -> PackBehavior {
@@ -107,6 +109,7 @@ mod tests {
         for other in [json!(null), json!("enterprise"), json!([2])] {
             assert_eq!(read(other), Ok(None));
         }
+        assert_eq!(read(json!(2024)), Ok(None));
         assert_eq!(read(json!(3)), Err(UnknownEditionError("3".to_owned())));
     }
 }
