@@ -24,6 +24,10 @@ impl Object for Raw {
     }
 }
 
+pub(super) fn raw(text: &str) -> Value {
+    Value::from_object(Raw(text.into()))
+}
+
 pub(super) fn register(env: &mut Environment<'_>) {
     env.set_formatter(|out: &mut Output<'_>, _: &mut State<'_, '_>, value: &Value| {
         let written = match (value.downcast_object_ref::<Raw>(), value.as_str()) {
@@ -37,7 +41,7 @@ pub(super) fn register(env: &mut Environment<'_>) {
     env.add_filter(RAW, |value: Value| if value.is_undefined() { value } else { Value::from_object(Raw(value)) });
     env.add_filter(DECODED, |value: Value| value.as_str().map(decode).map_or(value, Value::from));
     env.add_filter(CONSTANT, |text: &str, quote: char| match is_separator(text, quote) {
-        true => Value::from_object(Raw(text.into())),
+        true => raw(text),
         false => decode(text).into(),
     });
     env.add_filter("json_escape", json_escape);
@@ -50,7 +54,7 @@ fn json_escape(value: &Value) -> Result<String, Error> {
 }
 
 /// Writes a text so that JSON and Python read it back between quotes of either kind.
-fn write_escaped(out: &mut impl fmt::Write, text: &str) -> fmt::Result {
+pub(super) fn write_escaped(out: &mut impl fmt::Write, text: &str) -> fmt::Result {
     let mut copied = 0;
     for (at, byte) in text.bytes().enumerate().filter(|(_, byte)| matches!(byte, b'"' | b'\'' | b'\\' | ..b' ')) {
         out.write_str(&text[copied..at])?;
@@ -66,7 +70,7 @@ fn write_escaped(out: &mut impl fmt::Write, text: &str) -> fmt::Result {
 }
 
 /// Decodes the escapes of JSON, and `\'`. Any other backslash stays.
-fn decode(mut text: &str) -> String {
+pub(super) fn decode(mut text: &str) -> String {
     /// Lengths of `\n`, of `\u00e4` and of a surrogate pair.
     const LENGTHS: [usize; 3] = [2, 6, 12];
     let mut decoded = String::with_capacity(text.len());
@@ -84,14 +88,17 @@ fn decode(mut text: &str) -> String {
     decoded + text
 }
 
-/// Returns the quote of the string that is open after a text, given the one that is open before it.
-pub(super) fn open_quote(mut quote: Option<char>, text: &str) -> Option<char> {
+/// Returns the quote of the string that is open after a text, given the one that is open before it. Also updates the open
+/// brackets.
+pub(super) fn open_quote(mut quote: Option<char>, brackets: &mut Vec<char>, text: &str) -> Option<char> {
     let mut letters = text.chars();
     while let Some(letter) = letters.next() {
         match (quote, letter) {
             (Some(_), '\\') => drop(letters.next()),
             (Some(open), _) if open == letter => quote = None,
             (None, '"' | '\'') => quote = Some(letter),
+            (None, '[' | '{') => brackets.push(letter),
+            (None, ']' | '}') => drop(brackets.pop()),
             _ => {}
         }
     }
@@ -99,8 +106,8 @@ pub(super) fn open_quote(mut quote: Option<char>, text: &str) -> Option<char> {
 }
 
 /// Returns `true` for a text such as `", "`, which ends a string and begins another one.
-fn is_separator(text: &str, quote: char) -> bool {
+pub(super) fn is_separator(text: &str, quote: char) -> bool {
     text.split_once(quote).is_some_and(|(_, after)| after.trim_start().starts_with([',', ':', ']', '}']))
-        && open_quote(Some(quote), text) == Some(quote)
+        && open_quote(Some(quote), &mut Vec::new(), text) == Some(quote)
         && !text.ends_with('\\')
 }

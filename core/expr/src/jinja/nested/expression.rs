@@ -1,9 +1,10 @@
 //! Expressions that were written for StackStorm, where nothing is escaped: `text | json_escape`, `lines | join('\n')` or
 //! `hosts | join('", "')`. They are taken apart, so that their constants and their data are printed separately.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
-use super::escapes::{CONSTANT, DECODED};
+use super::escapes::{CONSTANT, DECODED, decode, is_separator};
+use super::separators::{ELEMENTS, MARK, MARKED, SEPARATED, UNSEPARATED};
 use crate::jinja::tokens::{Kind, Token, group_end};
 
 /// Filters and methods whose first argument is only searched for.
@@ -20,16 +21,92 @@ pub(super) struct InString<'a> {
     /// The whole template.
     pub text: &'a str,
     pub quote: char,
+    pub is_in_list: bool,
     pub escaped_names: &'a HashSet<&'a str>,
+    pub separated_names: &'a HashMap<&'a str, Binding>,
+}
+
+/// The origin of a variable or macro whose value has [separators](super::separators).
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Binding {
+    /// An assignment, beside which the variable `_marked_NAME` gets the marked value.
+    Followed,
+    Lost,
 }
 
 impl InString<'_> {
     /// Returns `true` if the author may have put escapes or quotes into the value of these tokens.
     pub fn has_escapes(&self, tokens: &Tokens<'_>) -> bool {
+        self.separators(tokens).is_some() || self.has_other_escapes(tokens)
+    }
+
+    /// Returns `Some` if the value of these tokens may have separators.
+    pub fn separators(&self, tokens: &Tokens<'_>) -> Option<Binding> {
+        (0..tokens.len()).filter_map(|at| self.separator(tokens, at)).max_by_key(|binding| *binding == Binding::Lost)
+    }
+
+    fn separator(&self, tokens: &Tokens<'_>, at: usize) -> Option<Binding> {
+        let Token { kind, text, .. } = tokens[at];
+        match (kind, &tokens[..at]) {
+            (Kind::String, [.., name, open]) if open.text == "(" && SEARCHING.contains(&name.text) => None,
+            (Kind::String, _) => {
+                // In a mapping, a comma alone makes no member, so the quotes around it are text.
+                let fits = self.is_in_list
+                    || tokens.iter().any(|token| token.kind == Kind::String && token.text.contains([':', '}']));
+                (fits && is_separator(&decode(&text[1..text.len() - 1]), self.quote)).then_some(Binding::Followed)
+            }
+            (Kind::Word, [.., sign]) if matches!(sign.text, "." | "|") => None,
+            (Kind::Word, _) if tokens.get(at + 1).is_none_or(|next| next.text != "=") => {
+                self.separated_names.get(text).copied()
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns an expression with marked separators.
+    pub fn marked(&self, tokens: &Tokens<'_>) -> String {
+        let mut source = self.source(tokens).to_owned();
+        for (at, token) in tokens.iter().enumerate().rev() {
+            if self.separator(tokens, at) == Some(Binding::Followed) {
+                let marked = match token.kind {
+                    Kind::String => {
+                        let text = decode(&token.text[1..token.text.len() - 1]).replace(self.quote, &MARK.to_string());
+                        serde_json::Value::from(text).to_string()
+                    }
+                    // The assignment may be in a branch that didn't run.
+                    _ => format!("({MARKED}_{0} if {MARKED}_{0} is defined else {0})", token.text),
+                };
+                source.replace_range(token.start - tokens[0].start..token.end() - tokens[0].start, &marked);
+            }
+        }
+        source
+    }
+
+    /// Returns the filter that prints a whole expression with escapes.
+    pub fn filter(&self, tokens: &Tokens<'_>, separators: Option<Binding>) -> String {
+        let is_cut_list = || {
+            tokens.iter().any(|token| SERIALIZING.contains(&token.text))
+                && self.source(tokens).replace(' ', "").ends_with("[2:-2]")
+        };
+        match separators {
+            Some(Binding::Followed) => format!(
+                "{SEPARATED}(({}), '\\{}', {})",
+                self.marked(tokens),
+                self.quote,
+                self.has_other_escapes(tokens)
+            ),
+            Some(Binding::Lost) => format!("{UNSEPARATED}('\\{}')", self.quote),
+            None if self.is_in_list && self.quote == '"' && is_cut_list() => ELEMENTS.to_owned(),
+            None => DECODED.to_owned(),
+        }
+    }
+
+    pub fn has_other_escapes(&self, tokens: &Tokens<'_>) -> bool {
         let last_cut = tokens.iter().rposition(|token| matches!(token.text, "[" | "strip" | "trim" | "replace"));
         tokens.iter().enumerate().any(|(at, token)| match (token.kind, &tokens[..at]) {
             (Kind::Text, _) => token.text.contains('\\'),
             (Kind::String, [.., name, open]) if open.text == "(" && SEARCHING.contains(&name.text) => false,
+            (Kind::String, _) if self.separator(tokens, at).is_some() => false,
             (Kind::String, _) => {
                 let inside = &token.text[1..token.text.len() - 1];
                 inside.contains(self.quote) || inside.contains(r"\\") || inside == "json_escape"
@@ -50,7 +127,8 @@ impl InString<'_> {
         if is_constant(tokens) {
             return format!("{{{{ {source}|{CONSTANT}('\\{}') }}}}", self.quote);
         }
-        self.print_parts(tokens).unwrap_or_else(|| format!("{{{{ ({source})|{DECODED} }}}}"))
+        self.print_parts(tokens)
+            .unwrap_or_else(|| format!("{{{{ ({source})|{} }}}}", self.filter(tokens, self.separators(tokens))))
     }
 
     fn print_parts(&self, tokens: &Tokens<'_>) -> Option<String> {
@@ -89,7 +167,7 @@ impl InString<'_> {
             }
             _ => return None,
         };
-        (is_constant(separator) && self.has_escapes(separator)).then(|| {
+        (is_constant(separator) && self.has_escapes(separator) && self.separators(data).is_none()).then(|| {
             let piece = if self.has_escapes(data) { format!("_piece|{DECODED}") } else { "_piece".to_owned() };
             let between = format!("{{% if not loop.first %}}{}{{% endif %}}", self.print(separator));
             format!("{{% for _piece in ({pieces}) %}}{between}{{{{ {piece} }}}}{{% endfor %}}")

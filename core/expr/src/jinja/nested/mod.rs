@@ -8,6 +8,7 @@
 mod escapes;
 mod expression;
 mod rewrite;
+mod separators;
 #[cfg(test)]
 mod tests;
 
@@ -25,6 +26,7 @@ use crate::error::{RenderError, parse_json};
 static ESCAPING: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut env = BASE.clone();
     escapes::register(&mut env);
+    separators::register(&mut env);
     env
 });
 

@@ -1,11 +1,12 @@
 //! Finds the tags whose output isn't simply escaped: those outside of strings, those whose output a block captures, and
 //! those that make escapes or separators themselves.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
-use super::escapes::{DECODED, RAW, open_quote};
-use super::expression::InString;
+use super::escapes::{RAW, open_quote};
+use super::expression::{Binding, InString};
+use super::separators::MARKED;
 use crate::jinja::tokens::{Kind, Token, is_assignment, replace_parts, tokens};
 
 /// An open block that has branches, or captures its output.
@@ -26,18 +27,29 @@ struct Rewriter<'a> {
     blocks: Vec<Block>,
     /// Variables and macros whose values have escapes.
     escaped_names: HashSet<&'a str>,
+    separated_names: HashMap<&'a str, Binding>,
+    /// The lists and mappings that are open.
+    brackets: Vec<char>,
     changes: Vec<(Range<usize>, String)>,
 }
 
 /// Rewrites a valid template for the escaping environment. Returns `None` if it has no tag inside a string.
 pub(super) fn rewrite(text: &str) -> Option<String> {
     let tokens: &[Token<'_>] = &Vec::from_iter(tokens(text, false));
-    let mut rewriter =
-        Rewriter { text, tokens, quote: None, blocks: Vec::new(), escaped_names: HashSet::new(), changes: Vec::new() };
+    let mut rewriter = Rewriter {
+        text,
+        tokens,
+        quote: None,
+        blocks: Vec::new(),
+        escaped_names: HashSet::new(),
+        separated_names: HashMap::new(),
+        brackets: Vec::new(),
+        changes: Vec::new(),
+    };
     let (mut start, mut has_tag_in_string) = (0, false);
     for (at, token) in tokens.iter().enumerate() {
         match token.kind {
-            Kind::Text => rewriter.quote = open_quote(rewriter.quote, token.text),
+            Kind::Text => rewriter.quote = open_quote(rewriter.quote, &mut rewriter.brackets, token.text),
             Kind::Start => {
                 start = at;
                 has_tag_in_string |= rewriter.quote.is_some();
@@ -52,7 +64,13 @@ pub(super) fn rewrite(text: &str) -> Option<String> {
 
 impl<'a> Rewriter<'a> {
     fn in_string(&self) -> InString<'_> {
-        InString { text: self.text, quote: self.quote.unwrap_or('"'), escaped_names: &self.escaped_names }
+        InString {
+            text: self.text,
+            quote: self.quote.unwrap_or('"'),
+            is_in_list: self.brackets.last() != Some(&'{'),
+            escaped_names: &self.escaped_names,
+            separated_names: &self.separated_names,
+        }
     }
 
     fn is_raw(&self) -> bool {
@@ -93,7 +111,9 @@ impl<'a> Rewriter<'a> {
                 if self.is_raw() {
                     self.changes.push((end..end, format!("|{RAW}")));
                 } else if self.in_string().has_escapes(&self.tokens[block.tag.start..tag.start]) {
-                    self.changes.push((end..end, format!("|{DECODED}")));
+                    let lost =
+                        self.in_string().separators(&self.tokens[block.tag.start..tag.start]).map(|_| Binding::Lost);
+                    self.changes.push((end..end, format!("|{}", self.in_string().filter(&[], lost))));
                 }
             }
             _ => {}
@@ -102,9 +122,23 @@ impl<'a> Rewriter<'a> {
 
     /// Notes the names that a statement defines, if their value has escapes.
     fn bind(&mut self, tag: &[Token<'a>], value: &[Token<'_>]) {
-        if self.in_string().has_escapes(value) {
-            let targets = tag.iter().skip(1).take_while(|token| !matches!(token.text, "=" | "in" | "(" | "|"));
-            self.escaped_names.extend(targets.filter(|token| token.kind == Kind::Word).map(|token| token.text));
+        let targets = tag.iter().skip(1).take_while(|token| !matches!(token.text, "=" | "in" | "(" | "|"));
+        let targets = targets.filter(|token| token.kind == Kind::Word).map(|token| token.text);
+        if self.in_string().has_other_escapes(value) {
+            self.escaped_names.extend(targets.clone());
+        }
+        let former = targets.clone().find_map(|name| self.separated_names.get(name).copied());
+        match (self.in_string().separators(value).or(former), tag) {
+            (None, _) => {}
+            (Some(Binding::Followed), [keyword, name, sign, value @ ..])
+                if (keyword.text, sign.text) == ("set", "=") =>
+            {
+                // First, because the value may read the variable's former value.
+                let marked = format!("set {MARKED}_{} = {} %}}{{% ", name.text, self.in_string().marked(value));
+                self.changes.push((keyword.start..keyword.start, marked));
+                self.separated_names.insert(name.text, Binding::Followed);
+            }
+            _ => self.separated_names.extend(targets.map(|name| (name, Binding::Lost))),
         }
     }
 }

@@ -29,6 +29,7 @@ fn awkward_text() -> impl Strategy<Value = String> {
         "n",
         "u0022",
         "é",
+        "\u{e000},\u{e000}",
         "😀",
         "{{ 1 }}",
         "\", \"B\": \"",
@@ -71,6 +72,9 @@ proptest! {
         }
         for template in [
             json!({"{{ x }}": [r#"{{ [x, x] | join('", "') }}"#]}),
+json!({"{{ x }}": [r#"{{ [x, x] | join('", "') | string }}"#]}),
+json!({"{{ x }}": [r#"{% set s = '","' %}{% set s = [x, x] | join(s) %}{{ s }}"#]}),
+json!({"{{ x }}": ["{{ ([x, x] | tojson)[2:-2] }}"]}),
             json!(r#"{"{{ x }}": ["{{ x | json_escape }}", {{ x | to_json_string }}]}"#),
             json!(r#"{'{{ x }}': ['{{ [x, x] | join("', '") }}']}"#),
             json!(r#"{ {% if x %}"{% else %}"{% endif %}{{ x }}": ["{{ x }}", "{{ x }}"]}"#),
@@ -97,6 +101,15 @@ fn templates_for_stackstorm_keep_their_values() {
     for template in [
         json!([r#"{{ l | join('", "') }}"#]),
         json!([r#"{{ '","'.join(l) }}"#]),
+        json!([r#"{{ csv.split(',') | join('","') | upper }}"#]),
+        json!([r#"{{ csv | regex_replace(', *', '", "') }}"#]),
+        json!([r#"{{ (csv ~ ';c') | replace(',', '","') | replace(';', '","') }}"#]),
+        json!([r#"{{ csv | replace(',', '", "') | replace(' ', '') | trim }}"#]),
+        json!([r#"{{ [{'k': 1}, {'k': 2}] | join('","', attribute='k') }}"#]),
+        json!([r#"{% set sep = '","' %}{{ l | join(sep) }}"#]),
+        json!([r#"{{ z or '%s","%s' % (n, n) }}"#]),
+        json!([r#"{{ l | join('","') | json_escape }}"#, r#"{{ l | join('","') | length }}"#]),
+        json!({"k": r#"{{ csv | replace(',', '","x":"') | upper }}"#}),
         json!([r#"{{ csv | replace(',', '", "') }}"#]),
         json!([r#"{{ [q, q] | map('json_escape') | join('", "') }}"#]),
         json!([{"name": r#"{{ l | join('"}, {"name": "') }}"#}]),
@@ -115,6 +128,16 @@ fn templates_for_stackstorm_keep_their_values() {
         let unescaped = pycompat::literal::parse_any(&render_text(&source, &context(&vars)).unwrap()).unwrap();
         assert_eq!(parameter(&template, &vars), unescaped, "{template}");
     }
+}
+
+#[test]
+fn separators_that_cannot_be_followed_are_errors() {
+    let vars = json!({"l": ["a", "b"]});
+    for template in [r#"{% set y %}{{ l | join('","') }}{% endset %}{{ y }}"#, r#"{{ (l | join('","'))[:3] }}"#] {
+        let error = render_nested(&json!([template]), &context(&vars)).unwrap_err().to_string();
+        assert!(error.contains("Make the whole value one expression"), "{template}: {error}");
+    }
+    assert_eq!(parameter(&json!({"k": r#"{{ l | join('","') | upper }}"#}), &vars), json!({"k": "A\",\"B"}));
 }
 
 #[test]
