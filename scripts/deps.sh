@@ -171,6 +171,9 @@ fi
 if [[ $what =~ ^(chart|kubernetes|test)$ ]]; then
     [ -x "$helm_dir/bin/helm" ] || conda_install "$helm_dir" "kubernetes-helm=$helm_version" || command -v helm
 fi
+if [ "$what" = test ] && [ ! -x "$cache/powershell/bin/pwsh" ]; then
+    conda_install "$cache/powershell" powershell=7.6.6 || echo "PowerShell can't be installed, so its tests are skipped" >&2
+fi
 if [ "$what" = kubernetes ] && [ ! -x "$kubernetes_dir/bin/kubelet" ]; then
     conda_install "$kubernetes_dir" kubernetes-{server,node,client}="$kubernetes_version" coredns=1.8.4
 fi

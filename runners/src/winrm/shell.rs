@@ -103,7 +103,7 @@ impl Shell {
         self.directory = Some(directory.clone());
         let file = format!("{directory}\\script.ps1");
         // Without a byte order mark, Windows PowerShell reads the file in the machine's code page.
-        let bytes = [b"\xef\xbb\xbf", script.as_bytes()].concat();
+        let bytes = [b"\xef\xbb\xbf", super::powershell::with_status(script).as_bytes()].concat();
         let text = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, bytes);
         for chunk in text.as_bytes().chunks(CHUNK_BYTES) {
             let chunk = String::from_utf8_lossy(chunk);

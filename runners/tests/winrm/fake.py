@@ -5,7 +5,8 @@ NTLM (MD4, RC4, keys) is implemented from MS-NLMP, independently of the runner's
 values at every start; `--self-test` does only that. Kerberos is MIT's (`python3-gssapi`), with the keys in KRB5_KTNAME.
 
 Command lines run in `sh`. PowerShell is only simulated: the output of a script is its text, and `exit N` sets the exit
-code. The commands that write a long script to the host work. Each request is logged as a line of JSON.
+code. The commands that write a long script to the host work. The option `pwsh` names an installation of PowerShell to
+use instead. Each request is logged as a line of JSON.
 """
 
 import base64
@@ -205,11 +206,26 @@ class Ticket:
         return parts[1].value
 
 
+def for_linux(line):
+    """Calls the real PowerShell, with slashes in the path of an uploaded script."""
+    def localize(text):
+        return text.replace("\\script.ps1", "/script.ps1")
+
+    if found := re.search(r"-encodedcommand (\S+)", line):
+        script = localize(base64.b64decode(found[1]).decode("utf-16-le"))
+        line = line.replace(found[1], base64.b64encode(script.encode("utf-16-le")).decode())
+    root = Host.options["pwsh"]
+    settings = f"DOTNET_ROOT={root}/lib/dotnet POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off"
+    return localize(line).replace("powershell", f"{settings} PATH={root}/lib/dotnet:$PATH {root}/bin/pwsh </dev/null", 1)
+
+
 class Command:
     def __init__(self, line, shell):
         self.stdout, self.stderr, self.code, self.process = b"", b"", None, None
         self.lock = threading.Condition()
         self.shell = shell
+        if line.startswith("powershell ") and "pwsh" in Host.options:
+            line = for_linux(line)
         if line.startswith("powershell "):
             self.powershell(line)
         else:
@@ -257,7 +273,7 @@ class Command:
 
     def run_script(self, script):
         self.stdout = script.encode()
-        if found := re.search(r"exit (\d+)", script):
+        if found := re.search(r"exit (\d+)$", script):
             self.code = int(found[1])
         if found := re.search(r"Write-Error (\w+)", script):
             self.stderr = (

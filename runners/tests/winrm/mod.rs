@@ -1,6 +1,7 @@
 //! The WinRM runners with a fake host (`fake.py`), since the tests run without Windows.
 
 mod kdc;
+mod real_powershell;
 
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -211,7 +212,7 @@ async fn scripts_of_packs_short_and_long() {
     let parameters = json!({
         "n": {"type": "integer", "position": 0}, "name": {"type": "string"}, "on": {"type": "boolean"},
     });
-    let long = "# é\n".repeat(3000);
+    let long = "# é\n".repeat(3000) + "param()";
     for (name, text) in [("short", "param()\n"), ("long", &long)] {
         std::fs::write(pack.join(format!("actions/{name}.ps1")), text).unwrap();
         let reference = format!("test.{name}");
@@ -220,7 +221,10 @@ async fn scripts_of_packs_short_and_long() {
         let (status, result) = lab.bed.run(&reference, given).await;
         assert_eq!(status, Status::Succeeded, "{result}");
         let ran = result["stdout"].as_str().unwrap();
-        assert_eq!(ran, format!("& {{{text}}} -name \"it`'s `$x\" -on $true \"5\""));
+        assert!(
+            ran.starts_with(&format!("& {{{text}\nif (-not $?) {{ exit 1 }}\n}} -name \"it`'s `$x\" -on:$true \"5\"")),
+            "{ran}"
+        );
     }
     let lines = lab.events("Command");
     assert!(lines.iter().all(|event| event["line"].as_str().unwrap().len() <= 8191));
