@@ -54,6 +54,7 @@ trigger:
   parameters:
     crontab: {crontab}
     timezone: {zone}
+    daylight_saving: cron
     catch_up: none  # as in cron; `latest` makes up for a run that was missed during downtime
 expect: {{success_within: {within}}}  # a slower run is reported as late, but continues
 action:

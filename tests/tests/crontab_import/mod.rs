@@ -83,7 +83,10 @@ fn schedules_keep_their_zones_and_get_names() -> Result<()> {
         ("true_2", "0 0 31 2 *", "Asia/Tokyo", "12h"),
     ] {
         let rule = load(&format!("rules/{name}"));
-        assert_eq!(rule["trigger"]["parameters"], json!({"crontab": crontab, "timezone": zone, "catch_up": "none"}));
+        assert_eq!(
+            rule["trigger"]["parameters"],
+            json!({"crontab": crontab, "timezone": zone, "daylight_saving": "cron", "catch_up": "none"})
+        );
         assert_eq!(rule["expect"]["success_within"], within, "{name}");
     }
     assert_eq!(load("actions/true_2")["name"], "true_2");

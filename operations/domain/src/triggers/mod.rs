@@ -235,6 +235,9 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
     if system && parameters.contains_key(model::trigger::timer::CatchUp::PARAMETER) {
         services.require(Feature::TIMER_CATCH_UP)?;
     }
+    if system && parameters.contains_key(model::trigger::timer::DAYLIGHT_SAVING) {
+        services.require(Feature::DAYLIGHT_SAVING)?;
+    }
     if system && let Some(line) = parameters.get(model::trigger::timer::CRONTAB) {
         services.require(Feature::CRONTAB)?;
         if line.as_str().is_some_and(model::trigger::timer::has_long_step) {

@@ -52,7 +52,8 @@ export function ScheduleForm({ action, stored, name, timing, onSaved, onCancel }
 
   const ruleOf = (typed: Record<string, unknown>, base?: Rule): Rule => {
     const kept = Object.entries(initial).filter(([name]) => secrets.includes(name));
-    const parameters = { ...timerParameters(draft), catch_up: base?.trigger.parameters?.catch_up };
+    const { catch_up, daylight_saving } = base?.trigger.parameters ?? {};
+    const parameters = { ...timerParameters(draft), catch_up, daylight_saving };
     return {
       ...(base ?? { pack: draft.pack, name: draft.name, enabled: true, criteria: {} }),
       ...((draft.skips || skips) && { while_running: draft.skips ? "skip" : undefined }),

@@ -61,10 +61,14 @@ export function timerParameters(timing: Timing): Record<string, unknown> {
   return { ...fields[timing.repeat], timezone: timing.zone };
 }
 
-/** Reads a rule's trigger, apart from `catch_up`; `null` unless the form would write the same times back. */
+/** Reads a rule's trigger, apart from its options; `null` unless the form would write the same times back. */
 export function timingOf({ type, parameters = {} }: Rule["trigger"], zone: string): Timing | null {
   if (type !== CRON_TIMER) return null;
-  const { catch_up: _, ...given }: Record<string, unknown> = { timezone: zone, ...parameters };
+  const {
+    catch_up: _,
+    daylight_saving: __,
+    ...given
+  }: Record<string, unknown> = { timezone: zone, ...parameters };
   const text = (name: string): string => String(given[name] ?? "");
   const step = (name: string): string => /^\*\/(\d+)$/.exec(text(name))?.[1] ?? "1";
   const time = `${text("hour").padStart(2, "0")}:${text("minute").padStart(2, "0")}`;

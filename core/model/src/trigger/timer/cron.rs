@@ -33,13 +33,38 @@ pub struct Cron {
     pub(super) minute: Field,
     pub(super) second: Field,
     zone: Tz,
+    skipped_times: SkippedTimes,
     /// Fixed hours fire both times, too.
     pub(super) repeats_fixed_hours: bool,
     /// A day matches by its day of the month or by its weekday, instead of by both.
     pub(super) matches_either_day: bool,
 }
 
+/// Treatment of the local times that are skipped when clocks are set forward.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum SkippedTimes {
+    Shifted,
+    AtChange,
+    Dropped,
+}
+
 impl Cron {
+    /// Follows the cron daemon when clocks change. A job with `*` in its hour or minute goes by the new time. Any other runs
+    /// once, and a skipped one as soon as the clocks have changed, so that no later job overtakes it.
+    pub(super) const fn follow_daemon(&mut self) {
+        self.repeats_fixed_hours = self.hour.has_star || self.minute.has_star;
+        self.skipped_times = if self.repeats_fixed_hours { SkippedTimes::Dropped } else { SkippedTimes::AtChange };
+    }
+
+    /// Returns the instant for a time that was skipped at `change`, and would have come `at`.
+    const fn make_up(&self, at: i64, change: i64) -> Option<i64> {
+        match self.skipped_times {
+            SkippedTimes::Shifted => Some(at),
+            SkippedTimes::AtChange => Some(change),
+            SkippedTimes::Dropped => None,
+        }
+    }
+
     /// Parses the cron fields of `parameters`; null counts as omitted.
     ///
     /// Omitted fields before the last given field match everything; those after it match only their minimum, except
@@ -68,6 +93,7 @@ impl Cron {
             minute,
             second,
             zone,
+            skipped_times: SkippedTimes::Shifted,
             repeats_fixed_hours: false,
             matches_either_day: false,
         })
@@ -89,7 +115,7 @@ impl Cron {
             let at = local.and_utc().timestamp() - before;
             if let Some(change) = first_change(self.zone, from, at) {
                 if change.after > change.before && at < change.at + change.after - change.before {
-                    skipped = Some(skipped.map_or(at, |other| other.min(at)));
+                    skipped = skipped.into_iter().chain(self.make_up(at, change.at)).min();
                 }
                 if skipped.is_some_and(|skipped| skipped < change.at) {
                     return skipped.map(instant);
@@ -127,7 +153,7 @@ impl Cron {
         }
         let local = self.next_local(local_at(from + change.before)?)?;
         let at = local.and_utc().timestamp() - change.before;
-        (at < end).then_some(at)
+        self.make_up(at, change.at).filter(|due| at < end && *due >= from)
     }
 
     /// Returns the first matching local time that is not before `from`.

@@ -33,6 +33,9 @@ pub const INTERVAL: &str = "core.st2.IntervalTimer";
 pub const DATE: &str = "core.st2.DateTimer";
 pub const CRON: &str = "core.st2.CronTimer";
 
+/// Parameter of a cron timer that selects the rule for changes of the clocks.
+pub const DAYLIGHT_SAVING: &str = "daylight_saving";
+
 pub const TYPES: [&str; 3] = [INTERVAL, DATE, CRON];
 
 /// The instants at which a timer fires.
@@ -88,10 +91,16 @@ impl Schedule {
                 Some(Value::String(text)) => date::parse(text, zone).map(Self::Date),
                 _ => Err(TimerError::MissingDate),
             },
-            CRON => Ok(Self::Cron(Box::new(match parameters.get(CRONTAB).and_then(Value::as_str) {
-                Some(line) => crontab::parse(line, parameters, zone)?,
-                None => Cron::parse(parameters, zone)?,
-            }))),
+            CRON => {
+                let mut cron = match parameters.get(CRONTAB).and_then(Value::as_str) {
+                    Some(line) => crontab::parse(line, parameters, zone)?,
+                    None => Cron::parse(parameters, zone)?,
+                };
+                if parameters.get(DAYLIGHT_SAVING).is_some_and(|rule| rule == "cron") {
+                    cron.follow_daemon();
+                }
+                Ok(Self::Cron(Box::new(cron)))
+            }
             other => Err(TimerError::NotATimer(other.to_owned())),
         }
     }

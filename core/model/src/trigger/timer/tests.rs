@@ -160,6 +160,20 @@ fn clocks_set_back_fire_fixed_times_once_and_patterns_throughout() {
 }
 
 #[test]
+fn daemons_rule_keeps_the_order_of_jobs_and_the_rhythm_of_patterns() {
+    for (line, after, expected) in [
+        ("15,45 2 * * *", "2024-03-30T12:00:00Z", ["2024-03-31 01:00:00", "2024-04-01 00:15:00"]),
+        ("45 2 * * *", "2024-03-31T00:59:59Z", ["2024-03-31 01:00:00", "2024-04-01 00:45:00"]),
+        ("*/30 2 * * *", "2024-03-30T12:00:00Z", ["2024-04-01 00:00:00", "2024-04-01 00:30:00"]),
+        ("45 2 * * *", "2024-10-26T12:00:00Z", ["2024-10-27 00:45:00", "2024-10-28 01:45:00"]),
+        ("*/15 0-6 * * *", "2024-10-27T00:40:00Z", ["2024-10-27 00:45:00", "2024-10-27 01:00:00"]),
+    ] {
+        let schedule = cron(json!({"crontab": line, "timezone": "Europe/Berlin", "daylight_saving": "cron"}));
+        assert_eq!(series(&schedule, after, 2), expected, "{line}");
+    }
+}
+
+#[test]
 fn a_day_that_samoa_never_had() {
     let daily = cron(json!({"hour": 3, "timezone": "Pacific/Apia"}));
     // 2011-12-30 was skipped: its 03:00 in the old offset is 03:00 on the 31st in the new one.
