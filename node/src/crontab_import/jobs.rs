@@ -7,7 +7,7 @@ use anyhow::{Result, bail, ensure};
 use super::mail::{self, Envelope};
 use super::syntax::{self, Entry, Line};
 use super::timing::{Timing, check_zone};
-use super::{CrontabArguments, names};
+use super::{CrontabArguments, names, suspects};
 
 const MAX_JOBS: usize = 1000;
 /// A longer comment is more likely about the file than about the job below it.
@@ -87,7 +87,12 @@ impl<'a> Reader<'a> {
             }
             Line::Blank | Line::Comment(_) => Ok(()),
             Line::Variable { name, value } => self.set_variable(name, value),
-            Line::Entry(entry) => self.add_job(entry, &comments),
+            Line::Entry(entry) => {
+                if line.contains(r"\\") {
+                    self.warn(r"as in Debian's cron, \\ in the command becomes one backslash; if the crontab is cronie's, restore both");
+                }
+                self.add_job(entry, &comments)
+            }
         }
     }
 
@@ -122,6 +127,11 @@ impl<'a> Reader<'a> {
         let timing = if is_reboot { None } else { Some(Timing::new(&schedule, self.zone())?) };
         for warning in timing.iter().flat_map(Timing::warnings) {
             self.warn(&warning);
+        }
+        let column =
+            suspects::user_column(&command, self.setting("PATH").unwrap_or_default()).filter(|_| user.is_none());
+        if let Some(warning) = suspects::guard(&command).or(column.as_deref()) {
+            self.warn(warning);
         }
         if !input.is_empty() {
             self.warn("as in cron, the text after % is the command's standard input; \\% is a percent sign");

@@ -7,6 +7,7 @@ mod metadata;
 mod names;
 mod report;
 mod script;
+mod suspects;
 mod syntax;
 mod timing;
 

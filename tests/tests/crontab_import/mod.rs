@@ -108,6 +108,21 @@ fn surprising_schedules_are_imported_with_a_warning() -> Result<()> {
 }
 
 #[test]
+fn lines_that_would_always_fail_are_pointed_out() -> Result<()> {
+    for (command, warning) in [
+        (r"test -x /bin/true -a \! -d /run/systemd/system && /bin/true", "fails on every run"),
+        ("[ -d /mnt/x ] && sync", "whenever its test is false"),
+        ("ubuntu /usr/bin/python3 /opt/report.py", "again with --system"),
+        (r"echo '\\server\share'", "cronie"),
+    ] {
+        let report =
+            import(tempfile::tempdir()?.path(), &format!("@daily nice /bin/true\n@daily {command}"), "jobs", 0)?;
+        assert_eq!(report.matches(warning).count(), 1, "{report}");
+    }
+    Ok(())
+}
+
+#[test]
 fn jobs_are_named_after_their_programs() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let jobs = [
