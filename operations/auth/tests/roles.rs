@@ -168,3 +168,13 @@ async fn definitions_apply_to_the_version_that_was_read() -> Result<()> {
     assert_eq!(stored_definitions(&store).await?, role("mine")?);
     Ok(())
 }
+
+#[tokio::test]
+async fn sensors_have_the_roles_of_both_of_stackstorms_accounts() -> Result<()> {
+    let store = SqliteStore::temporary().await?;
+    let assign = |user: &str, role: &str| json!({"username": user, "roles": [role], "file_path": user});
+    let assignments = [assign("sensor_service", "a"), assign("sensors_container", "b")];
+    apply(&store, &definitions(json!({"roles": [{"name": "a"}, {"name": "b"}], "assignments": assignments}))?).await?;
+    assert_eq!(roles_of(&store, "sensor_service").await?.len(), 2);
+    Ok(())
+}

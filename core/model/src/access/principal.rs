@@ -19,6 +19,8 @@ pub enum Principal<'a> {
 impl<'a> Principal<'a> {
     /// The user as which sensors outside of teams call the API.
     pub const SENSOR_USER: &'static str = "sensor_service";
+    /// The user of a sensor's `st2client` in StackStorm. [`Self::SENSOR_USER`] has its roles too.
+    pub const SENSOR_CONTAINER_USER: &'static str = "sensors_container";
 
     pub fn parse(stored: &'a str) -> Self {
         stored.strip_prefix(TEAM_PREFIX).map_or(Self::User(stored), Self::Team)

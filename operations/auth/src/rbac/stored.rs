@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{GroupMapping, Key, Role, RoleAssignment, Team, Teams, User};
+use model::{GroupMapping, Key, Principal, Role, RoleAssignment, Team, Teams, User};
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
 
 use super::definitions::{AssignmentFile, Definitions, MappingFile, RoleFile, UserFile};
@@ -16,7 +16,11 @@ pub async fn roles_of(store: &dyn Store, user: &str) -> Result<Vec<Role>, StoreE
 
 /// Like [`roles_of`], for a caller that already has the stored teams.
 pub async fn roles_with_teams(store: &dyn Store, user: &str, teams: &Teams) -> Result<Vec<Role>, StoreError> {
-    let assignments = store.find_all::<RoleAssignment>(&Query::eq("user", user)).await?;
+    let mut assignments = store.find_all::<RoleAssignment>(&Query::eq("user", user)).await?;
+    if user == Principal::SENSOR_USER {
+        assignments
+            .extend(store.find_all::<RoleAssignment>(&Query::eq("user", Principal::SENSOR_CONTAINER_USER)).await?);
+    }
     let of_stored = assignments.iter().filter(|assignment| shared_action(assignment).is_none());
     let names = of_stored.map(|assignment| Key::from(assignment.role.as_str())).collect();
     let roles = store.find_all::<Role>(&Query::filter(Condition::In("name", names))).await?;
