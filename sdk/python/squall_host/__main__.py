@@ -26,7 +26,7 @@ def main(arguments: List[str]) -> None:
     missing_modules.install()
     if arguments and arguments[0].startswith(BASE_PACKAGES):
         imports.base_packages = arguments.pop(0)[len(BASE_PACKAGES) :]
-        sys.path.append(imports.base_packages)
+        imports.add_base_packages(imports.base_packages, len(sys.path))
         imports.offer_distutils()
     mode, rest = (arguments or [""])[0], arguments[1:]
     if mode == "zygote":

@@ -71,7 +71,7 @@ class _Finder:
             _warn(f"{name} isn't there: the packages available to every pack {answer['reason']}")
         elif _is_for_this_python(directory):
             place = sys.path.index(self._folder) if self._folder in sys.path else len(sys.path)
-            sys.path.insert(place, directory)
+            imports.add_base_packages(directory, place)
             # For Python programs that the action starts.
             os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, (os.environ.get("PYTHONPATH"), directory)))
         # Last, because other threads continue as soon as the finder is removed.

@@ -1,8 +1,8 @@
 //! Packages that packs import without requiring them: StackStorm's own packages are visible to its packs, and many rely
 //! on `requests`, `yaml` or `eventlet`.
 //!
-//! They are installed in a virtualenv of their own, `virtualenvs/.base`, which comes last on the import path of actions
-//! and sensors. It is built in the background when it is first needed, and a failed build is repeated until one
+//! They are installed in a virtualenv of their own, `virtualenvs/.base`, which follows the pack's on the import path of
+//! actions and sensors. It is built in the background when it is first needed, and a failed build is repeated until one
 //! succeeds. Meanwhile actions and sensors run without it. An import that needs it waits for the end of the first
 //! attempt, which is reported in a file (see `sdk/python/squall_host/pending_packages.py`).
 
@@ -154,14 +154,18 @@ impl BasePackages {
             // This can't fail: the sender belongs to `self`.
             drop(state.wait_for(|state| state.requested.is_some()).await);
             let old = installed_before(&context).await;
-            if old.is_some() && requested.requirements == base_modules::default_requirements() {
+            let mut requirements = requested.requirements.clone();
+            if let Some(directory) = old.as_ref().filter(|_| requirements == base_modules::default_requirements()) {
+                if !is_self_contained(directory).await {
+                    requirements = base_modules::unversioned_requirements();
+                }
                 // The requirements are the default ones, so the old packages serve until the new ones are there.
                 requested.report(old.clone(), Some("new packages are being installed".to_owned())).await;
             }
             let mut backoff = Backoff::new(INITIAL_BACKOFF, MAX_BACKOFF);
             loop {
                 let delay = backoff.next_delay();
-                match install(&context, &requested.requirements).await {
+                match install(&context, &requirements).await {
                     Ok(directory) => {
                         tracing::info!(directory = %directory.display(), "base packages are installed");
                         return requested.report(Some(directory), None).await;
@@ -202,6 +206,12 @@ impl Requested {
         }
         self.state.send_modify(|state| (state.directory, state.problem) = (directory, problem));
     }
+}
+
+/// Returns `true` if the packages in a directory were installed without regard to the system's.
+pub(super) async fn is_self_contained(packages: &Path) -> bool {
+    let settings = tokio::fs::read_to_string(packages.join("../../../pyvenv.cfg")).await;
+    settings.is_ok_and(|text| text.contains("include-system-site-packages = false"))
 }
 
 /// Installs the packages, and returns the directory from which to import them.

@@ -12,7 +12,7 @@ use tokio::process::Command;
 
 use super::requirement_filter::RequirementsFile;
 use super::virtualenv::{OWN_BASE_PACKAGES, Requester};
-use super::{base_packages, build_failure, uv};
+use super::{base_modules, base_packages, build_failure, uv};
 use crate::error::{InstallError, Result, blocking};
 use crate::install::{InstallContext, bounded_reader};
 use crate::revisions::ownership;
@@ -80,14 +80,18 @@ impl Build<'_> {
         let uv = not_uv.is_none();
         let with = not_uv.map_or_else(|| "uv".to_owned(), |reason| format!("venv ({reason})"));
         say(format!("creating the virtualenv of {name} with {with}"));
+        // The tested set must be complete, whatever the system has.
+        let is_tested_set = matches!(self.wanted.subject, Subject::BasePackages)
+            && self.wanted.packages == base_modules::default_requirements();
+        let target: &[&str] = if is_tested_set { &[&directory] } else { &["--system-site-packages", &directory] };
         let made = if uv {
-            self.step("uv", &["venv", "--quiet", "--system-site-packages", "--python", &python, &directory]).await
+            self.step("uv", &[&["venv", "--quiet", "--python", &python], target].concat()).await
         } else {
-            self.step(&python, &["-m", "venv", "--system-site-packages", &directory]).await
+            self.step(&python, &[&["-m", "venv"], target].concat()).await
         };
         if let Err(output) = made {
             // Debian ships `venv` in a separate package.
-            let instead = self.step("virtualenv", &["--system-site-packages", "-p", &python, &directory]).await;
+            let instead = self.step("virtualenv", &[&["-p", &python], target].concat()).await;
             instead.map_err(|_| build_failure::creation(self, &output))?;
         }
         let pip = ["-m", "pip", "install", "--disable-pip-version-check", "--no-input", "--progress-bar", "off"];

@@ -59,7 +59,8 @@ def main():
     report = os.fdopen(os.dup(1), "w")
     os.dup2(2, 1)
     if request["base"]:
-        sys.path.append(request["base"])
+        of_system = [at for at, path in enumerate(sys.path) if path.startswith("/usr/lib") and path.endswith("-packages")]
+        sys.path.insert(of_system[0] if of_system and request["is_self_contained"] else len(sys.path), request["base"])
     # A pack may extend its import path to any of its folders.
     own = {name for file in root.rglob("*.py") for name in (file.stem, file.parent.name)}
     found_later = SDK.union(own, request["pending"])

@@ -65,8 +65,14 @@ async fn check(context: &InstallContext, dir: PackDir, environment: Id) -> io::R
     } else {
         base_packages::in_force(&settings.base_path).await.ok()
     };
+    let is_self_contained = match &base {
+        Some(directory) => base_packages::is_self_contained(directory).await,
+        None => false,
+    };
     let pending = if base.is_none() { base_modules::modules(&settings.base_requirements) } else { Vec::new() };
-    let request = json!({"root": root, "files": files, "base": base, "pending": pending}).to_string();
+    let request =
+        json!({"root": root, "files": files, "is_self_contained": is_self_contained, "base": base, "pending": pending})
+            .to_string();
     let args = ["-I", "-B", "-c", include_str!("import_check.py")];
     let mut child = command(&directory.join(PYTHON).to_string_lossy(), &args, context.user.as_ref())
         .envs(context.user.iter().flat_map(SystemUser::variables))
