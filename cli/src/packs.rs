@@ -122,8 +122,13 @@ async fn register(context: &Context) -> Result<()> {
         Err(error @ Error::Http { status: 400, .. }) if context.matches.has("keep-going") => {
             input.fail_on_failure = Some(false);
             let answer = context.client.send(RegisterPacks.query(&query).body(&input)).await;
-            if answer.is_ok() {
-                name_skipped(context, input, error.fault()).await?;
+            if let Ok(answer) = &answer {
+                match answer.document().get("skipped") {
+                    None => name_skipped(context, input, error.fault()).await?,
+                    all => {
+                        model::texts(all).iter().for_each(|fault| print_line_to_stderr(&format!("skipped: {fault}")))
+                    }
+                }
             }
             answer
         }
@@ -138,15 +143,16 @@ async fn register(context: &Context) -> Result<()> {
 }
 
 fn show_registration(context: &Context, mut counts: Value) {
-    let [changes, warnings] = ["changes", "warnings"].map(|name| counts.as_object_mut()?.shift_remove(name));
+    let [changes, warnings, _] =
+        ["changes", "warnings", "skipped"].map(|name| counts.as_object_mut()?.shift_remove(name));
     context.show(&counts, &[], false);
     let changes: ResourceChanges = changes.and_then(|changes| serde_json::from_value(changes).ok()).unwrap_or_default();
     plan::print(context, &plan::change_lines(&changes));
     plan::print_warnings(context, &model::texts(warnings.as_ref()));
 }
 
-/// Prints what was skipped. The server stops at the `first` bad file, so each pack is registered separately to find the
-/// others.
+/// Prints what StackStorm or an earlier release has skipped. These name only the `first` bad file, so each pack is
+/// registered separately to find the others.
 async fn name_skipped(context: &Context, mut input: PackRegistrationInput, first: String) -> Result<()> {
     let mut packs = context.matches.all("pack").to_vec();
     if packs.is_empty() {

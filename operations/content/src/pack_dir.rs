@@ -64,8 +64,26 @@ pub fn find(pack_dirs: &[PathBuf], name: &str) -> Result<PackDir> {
     Ok(PackDir { name: name.to_owned(), path: found.ok_or_else(missing)? })
 }
 
+/// Returns the name of the pack at an absolute path, if that is directly in one of the directories of packs.
+pub async fn name_at(pack_dirs: &[PathBuf], path: &str) -> Option<String> {
+    let path = Some(Path::new(path)).filter(|path| path.is_absolute())?;
+    let parent = tokio::fs::canonicalize(path.parent()?).await.ok()?;
+    for dir in pack_dirs {
+        if tokio::fs::canonicalize(dir).await.is_ok_and(|dir| dir == parent) {
+            return Some(path.file_name()?.to_str()?.to_owned());
+        }
+    }
+    None
+}
+
 /// Returns the error for a pack that doesn't exist; `root` is the directory that was searched last.
 pub fn missing(root: &Path, name: &str) -> DomainError {
+    if name.starts_with('/') {
+        return DomainError::Invalid(format!(
+            "Pack \"{name}\" not found on disk: it must be directly in \"{}\"",
+            root.display()
+        ));
+    }
     let searched = root.join(name);
     let searched = searched.display();
     DomainError::Invalid(format!("Pack \"{name}\" not found on disk: Directory \"{searched}\" doesn't exist"))

@@ -6079,6 +6079,8 @@ export interface components {
             routes?: number | null;
             changes?: components["schemas"]["ResourceChanges"] | null;
             warnings?: string[] | null;
+            /** @description With `changes`, the reason for each file or pack that was skipped. */
+            skipped?: string[] | null;
         };
         /** @description Deliveries that a webhook rejected for the same reason. */
         RejectedDelivery: {

@@ -54,6 +54,8 @@ pub struct RegisteredPacks {
     pub counts: RegisteredCounts,
     pub changes: Option<ResourceChanges>,
     pub warnings: Option<Vec<String>>,
+    /// With `changes`, the reason for each file or pack that was skipped.
+    pub skipped: Option<Vec<String>>,
 }
 
 /// Number of registered resources of each kind that was processed.

@@ -86,9 +86,15 @@ fn kinds(types: &[String]) -> Option<Vec<Kind>> {
     (!is_all).then(|| types.iter().filter_map(|name| Kind::parse(name)).collect())
 }
 
-fn registration(body: PackRegistrationInput) -> (RegisterRequest, RegisterOptions) {
+async fn registration(ctx: &RequestContext, body: PackRegistrationInput) -> (RegisterRequest, RegisterOptions) {
+    let mut packs = body.packs.filter(|packs| !packs.is_empty());
+    for pack in packs.iter_mut().flatten() {
+        if let Some(name) = content::pack_dir::name_at(&ctx.services().settings.pack_dirs, pack).await {
+            *pack = name;
+        }
+    }
     let request = RegisterRequest {
-        packs: body.packs.filter(|packs| !packs.is_empty()),
+        packs,
         kinds: kinds(&body.types.unwrap_or_default()),
         fail_on_failure: body.fail_on_failure.unwrap_or(true),
     };
@@ -101,11 +107,16 @@ impl Handler for PlanRegistration {
         .audited_as(AuditEvent::Read);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<RegisteredPacks>> {
-        let (request, options) = registration(Self::body(&ctx)?);
+        let (request, options) = registration(&ctx, Self::body(&ctx)?).await;
         let counts = content::registration::register::dry_run(ctx.services(), &request, &options).await?;
         let findings = content::lint::registration_warnings(ctx.services(), request.packs.as_deref()).await?;
         let warnings = Some([counts.warnings, counts.skipped, findings].concat());
-        Response::json(&RegisteredPacks { counts: counts.processed, changes: Some(counts.changes), warnings })
+        Response::json(&RegisteredPacks {
+            counts: counts.processed,
+            changes: Some(counts.changes),
+            warnings,
+            skipped: None,
+        })
     }
 }
 
@@ -114,7 +125,7 @@ impl Handler for RegisterPacks {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<RegisteredPacks>> {
         let has_changes = Self::query(&ctx)?.changes == Some(true);
-        let (request, options) = registration(Self::body(&ctx)?);
+        let (request, options) = registration(&ctx, Self::body(&ctx)?).await;
         if let Some(packs) = &request.packs {
             ctx.audit.set_resource(&packs.join(", "));
         }
@@ -125,8 +136,9 @@ impl Handler for RegisterPacks {
         {
             ctx.audit.set_version(&pack.version);
         }
+        let skipped = Some(counts.skipped).filter(|skipped| has_changes && !skipped.is_empty());
         let (changes, warnings) = has_changes.then_some((counts.changes, counts.warnings)).unzip();
-        let response = Response::json(&RegisteredPacks { counts: counts.processed, changes, warnings })?;
+        let response = Response::json(&RegisteredPacks { counts: counts.processed, changes, warnings, skipped })?;
         if !has_changes {
             return Ok(response);
         }
