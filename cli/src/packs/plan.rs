@@ -1,5 +1,8 @@
 //! Plans and changes of packs as text.
 
+use std::io::IsTerminal;
+use std::os::unix::fs::MetadataExt;
+
 use api::packs::{PackPlan, ResourceChanges};
 
 use super::history::short_commit;
@@ -46,12 +49,21 @@ fn omitted(count: usize, what: &str) -> Option<String> {
     (count > MAX_LISTED).then(|| format!("... {count} {what} in all"))
 }
 
-/// Prints lines for people. Beside JSON or YAML, they go to the error output.
+/// Prints lines for people. Beside JSON or YAML, they go to the error output, unless a program reads both as one.
 pub fn print(context: &Context, lines: &[String]) {
+    if context.style.format != Format::Human && are_outputs_merged() {
+        return;
+    }
     let print = if context.style.format == Format::Human { print_line } else { print_line_to_stderr };
     for line in lines {
         print(line);
     }
+}
+
+fn are_outputs_merged() -> bool {
+    let [output, errors] =
+        ["/dev/fd/1", "/dev/fd/2"].map(|path| std::fs::metadata(path).ok().map(|file| (file.dev(), file.ino())));
+    output.is_some() && output == errors && !std::io::stdout().is_terminal()
 }
 
 pub fn print_warnings(context: &Context, warnings: &[String]) {
