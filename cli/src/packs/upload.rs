@@ -106,6 +106,14 @@ fn ignored(root: &Path) -> Option<Vec<PathBuf>> {
     let mut listed = git(root, &list);
     if listed.is_none() && root.join(".gitignore").exists() {
         listed = git_without_repository(root, &list);
+        // The repository that the files came from may have tracked them all the same.
+        for path in listed.iter().flat_map(|paths| paths.split_terminator('\0')) {
+            if (path.starts_with("actions/") || path.starts_with("sensors/")) && !is_generated_file(path) {
+                crate::terminal::print_warning(&format!(
+                    "{path} is left out, because .gitignore matches it. If the pack needs it, add the line !{path} there."
+                ));
+            }
+        }
         if listed.is_none() {
             let text = "git is missing or has failed, so .gitignore doesn't apply";
             crate::terminal::print_line_to_stderr(&format!("Warning: {}: {text}.", root.display()));
