@@ -21,7 +21,9 @@ pub fn check(text: &str, context: &str, place: &Place, findings: &mut Findings) 
     if !expr::workflow::is_expression(text) || text.contains("<%") {
         return;
     }
-    for name in variables(text).into_iter().filter(|name| name != context) {
+    // Mistral leaves these to the action, which renders its parameters.
+    let is_for_action = |name: &str| context == "_" && name == "st2kv" && text.contains("st2kv.");
+    for name in variables(text).into_iter().filter(|name| name != context && !is_for_action(name)) {
         let advice = match name.as_str() {
             "config_context" | "config" => "Read the pack's configuration with config('KEY').".to_owned(),
             "action_context" => "Read it in the default of one of the action's parameters.".to_owned(),
