@@ -1,5 +1,7 @@
 //! Checks of routes.
 
+use std::io::Read;
+
 use api::file_schemas::FileKind;
 use budget::Budget;
 use domain::DomainError;
@@ -72,12 +74,22 @@ pub fn check_call(call: &Call, known: &Known, findings: &mut Findings) {
     }
 }
 
+/// The part of a file that is searched for the keys of a route.
+const MAX_ROUTE_BYTES: u64 = 1 << 20;
+
 /// Returns `true` if registration ignores a file in `routes/`. Warns if it seems to be meant as a route. Blocks.
 pub fn is_ignored(source: &PackSource, file: &str, findings: &mut Findings) -> bool {
     if source.behavior.rejects_invalid_routes {
         return false;
     }
-    let (Ok(path), Ok(text)) = (source.files.resolve(file), source.files.text(file)) else { return true };
+    let Ok(path) = source.files.resolve(file) else { return true };
+    let mut bytes = Vec::new();
+    if !path.is_file()
+        || std::fs::File::open(&path).and_then(|file| file.take(MAX_ROUTE_BYTES).read_to_end(&mut bytes)).is_err()
+    {
+        return true;
+    }
+    let text = String::from_utf8_lossy(&bytes);
     let read = || {
         checks::route(&read_object(&path).map_err(DomainError::invalid)?, &source.files.dir.name, Timestamp::default())
     };
