@@ -85,7 +85,11 @@ async fn login(context: &Context) -> Result<()> {
     })?;
     file.set("credentials", "api_key", None);
     file.set("credentials", "password", None);
-    let keep = context.matches.has("write-password");
+    let mut keep = context.matches.has("write-password");
+    if keep && password.trim() != password {
+        crate::terminal::print_warning("The password isn't saved, because the file can't keep the spaces at its ends.");
+        keep = false;
+    }
     if keep {
         file.set("credentials", "password", Some(&password));
     }

@@ -17,6 +17,8 @@ pub fn bearer(headers: &HeaderMap) -> Option<&str> {
 
 /// Returns user and password of the scheme `Basic`.
 pub fn basic(headers: &HeaderMap) -> Option<(String, String)> {
-    let text = String::from_utf8(STANDARD.decode(parameter(headers, "basic")?).ok()?).ok()?;
+    // Python's requests sends Latin-1.
+    let text = String::from_utf8(STANDARD.decode(parameter(headers, "basic")?).ok()?)
+        .unwrap_or_else(|other| other.into_bytes().into_iter().map(char::from).collect());
     text.split_once(':').map(|(user, password)| (user.to_owned(), password.to_owned()))
 }
