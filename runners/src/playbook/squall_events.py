@@ -58,6 +58,8 @@ class CallbackModule(CallbackBase):
         # A task may run Ansible itself, which has no connection to the node.
         os.environ.pop("ANSIBLE_STDOUT_CALLBACK", None)
         self.play: Any = None
+        # The hosts of plays with `meta` tasks, which Ansible leaves out of its statistics.
+        self.meta_hosts: list[str] = []
         self.run_id = uuid.uuid4()
         end_workers_with_this_process()
         try:
@@ -93,6 +95,8 @@ class CallbackModule(CallbackBase):
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         self.send("heading", text=f"TASK {task.get_name()}")
+        if task.action.rpartition(".")[2] == "meta" and not task.implicit and not self.meta_hosts:
+            self.meta_hosts = [host.name for host in self.play.get_variable_manager()._inventory.get_hosts(self.play.hosts)]
 
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
         self.send("heading", text=f"HANDLER {task.get_name()}")
@@ -145,7 +149,7 @@ class CallbackModule(CallbackBase):
                 self.send_text("diff", result, self._get_diff(item["diff"]))
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
-        for host in stats.processed:
+        for host in stats.processed or self.meta_hosts:
             self.send("recap", host=host, tasks=stats.summarize(host))
 
     def log_item(self, result: Any, state: str) -> None:
