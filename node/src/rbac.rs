@@ -23,6 +23,7 @@ use crate::command::print;
 use crate::config;
 use crate::data_dir::DataDir;
 use crate::host::LocalAccess;
+use crate::host::stackstorm_dir::{Directory, ignored_changes};
 use crate::rbac_warnings;
 use crate::servers;
 use crate::startup::StartupStatus;
@@ -47,6 +48,9 @@ pub async fn run(command: RbacCommand) -> Result<()> {
     }
     let config = config::load_local(target.data_dir.as_deref(), target.config.as_deref())?
         .context("no target for the roles: specify --config, --data-dir or --url")?;
+    if dir.is_none() {
+        warn(&ignored_changes(&config, &[Directory::Rbac]));
+    }
     let dir = dir.unwrap_or_else(|| config.rbac_dir());
     let definitions = read_definitions(&dir)?;
     if config.store.is_embedded()

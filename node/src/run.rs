@@ -360,6 +360,7 @@ pub fn settings(config: &Config, data: &DataDir, system_packs: &std::path::Path)
         index_urls,
         runner_types: runner_types(),
         pack_group: config.content.pack_group.clone(),
+        stackstorm_dir: Some(config.content.stackstorm_dir.clone()),
         base_requirements: config.content.base_requirements.clone(),
         system_user: config.system.user.clone(),
         base_path: config.content.base_path.clone().unwrap_or_else(|| data.root.clone()),

@@ -219,6 +219,8 @@ pub struct Content {
     pub packs_dirs: Vec<PathBuf>,
     /// Directory of `configs/`, `overrides/` and `virtualenvs/`; the data directory by default.
     pub base_path: Option<PathBuf>,
+    /// Directory in which tools and packs that were written for StackStorm expect its files.
+    pub stackstorm_dir: PathBuf,
     /// Read-only directory with configurations of packs, which are stored at the start and whenever it changes.
     pub configs_dir: Option<PathBuf>,
     /// The same for overrides.

@@ -10,6 +10,7 @@ mod reset_password;
 mod secrets;
 mod self_check;
 mod service;
+pub mod stackstorm_dir;
 
 use std::path::PathBuf;
 
@@ -53,6 +54,10 @@ pub enum HostCommand {
     /// A single node must not run meanwhile. StackStorm may: the next import brings what is new there.
     #[cfg(feature = "mongodb")]
     Import(import::ImportArguments),
+    /// Make packs, configs, overrides, rbac and virtualenvs in /opt/stackstorm links to the node's directories.
+    ///
+    /// An existing directory is renamed to NAME.before-squall.
+    LinkStackstorm(stackstorm_dir::LinkArguments),
     /// Write the data of a single node or a cluster to one file. The nodes may keep running.
     ///
     /// The archive doesn't contain the key for its secrets, datastore-key.json in the data directory. Keep a copy of
@@ -97,6 +102,7 @@ pub async fn run(command: HostCommand) -> Result<()> {
         HostCommand::Secrets(SecretsCommand::Rotate { node }) => secrets::rotate(&node).await,
         #[cfg(feature = "mongodb")]
         HostCommand::Import(arguments) => import::run(&arguments).await,
+        HostCommand::LinkStackstorm(arguments) => stackstorm_dir::run(arguments).await,
         HostCommand::Backup(arguments) => Box::pin(backup::backup(&arguments)).await,
         HostCommand::Restore(arguments) => Box::pin(backup::restore(&arguments)).await,
     }

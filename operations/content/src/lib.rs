@@ -26,6 +26,7 @@ pub mod registration;
 pub mod revisions;
 pub mod script_actions;
 pub mod secret_names;
+pub mod stackstorm_dir;
 pub mod system_user;
 pub mod upgrade_review;
 

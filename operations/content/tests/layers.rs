@@ -7,10 +7,10 @@ use walkdir::WalkDir;
 
 /// The top-level modules, lowest first. Each may use those of its own line and of the lines before.
 const LAYERS: &[&[&str]] = &[
-    &["builtin", "error", "kind", "pack_dir", "read", "system_user"],
+    &["builtin", "error", "kind", "pack_dir", "read", "stackstorm_dir", "system_user"],
     &["revisions"],
     &["checks"],
-    &["file_schemas", "lint", "mentions"],
+    &["file_schemas", "lint", "mentions", "secret_names"],
     &["registration", "script_actions"],
     &["install", "upgrade_review"],
     &["apply"],

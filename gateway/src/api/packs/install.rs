@@ -129,7 +129,11 @@ impl Handler for RegisterPacks {
         if let Some(packs) = &request.packs {
             ctx.audit.set_resource(&packs.join(", "));
         }
-        let counts = content::registration::register::register_with(ctx.services(), &request, &options).await?;
+        let mut counts = content::registration::register::register_with(ctx.services(), &request, &options).await?;
+        for warning in content::stackstorm_dir::registration_warnings(&ctx.services().settings).await {
+            tracing::warn!("{warning}");
+            counts.warnings.push(warning);
+        }
         tracing::info!(user = ctx.identity.user, packs = ?request.packs, "packs registered");
         if let Some([pack]) = request.packs.as_deref()
             && let Some(pack) = ctx.services().catalog.pack(pack).await?

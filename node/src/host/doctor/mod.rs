@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 
+use super::stackstorm_dir::{Directory, ignored_changes};
 use super::{LocalAccess, LocalNode, data_dir};
 use crate::command::print;
 use crate::config;
@@ -90,6 +91,8 @@ pub async fn run(node: &LocalNode) -> Result<()> {
             "If the node has a configuration file, pass --config FILE instead of --data-dir.",
         )),
     }
+    let ignored = config.iter().flat_map(|config| ignored_changes(config, &Directory::ALL));
+    findings.extend(ignored.map(|text| Finding::warning("migration", text, "")));
     let users = |config: &config::Config| {
         [Some(config.system.user.clone()), config.runners.python_user.clone(), config.sensors.user.clone()]
     };

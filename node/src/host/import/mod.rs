@@ -16,6 +16,7 @@ use nix::unistd::geteuid;
 
 use self::configuration::Proposal;
 use self::scratch::Scratch;
+use super::stackstorm_dir;
 use crate::command::print;
 use crate::config::{self, Config};
 use crate::data_dir::{DataDir, write_private};
@@ -23,6 +24,7 @@ use crate::listen::Addresses;
 use crate::startup::StartupStatus;
 use crate::{run, servers, start_guards};
 
+const LINK_NOTE: &str = "not linked: to keep using the paths below /opt/stackstorm, run `squall link-stackstorm`";
 const RBAC_NOTE: &str = "RBAC: StackStorm restricts its users, so the node starts only with rbac.enable = true, or with \
                          rbac.ignore_imported_roles = true, which lets every user and API key do everything";
 
@@ -60,17 +62,24 @@ pub async fn run(arguments: &ImportArguments) -> Result<()> {
     .await?;
     let prepared = prepared?;
     let report = import_into(&config, &prepared, installation, source).await;
+    // A trial in another directory leaves the rest of the machine alone.
+    let is_installed = arguments.data_dir.is_none() && arguments.node_config.is_none();
     if dry_run {
-        return print(&format!("{}\n{}", report?, prepared.notes));
+        let links =
+            if is_installed { "will be linked: the directories in /opt/stackstorm, to the node's" } else { LINK_NOTE };
+        return print(&format!("{}\n{links}\n{}", report?, prepared.notes));
     }
     let report = report.context("the import is incomplete, and the node won't start until you repeat it")?;
     let node = prepared.node.clone();
-    tokio::task::spawn_blocking(move || {
+    let links = tokio::task::spawn_blocking(move || {
         node.drop_outdated_admin_password()?;
-        anyhow::Ok(std::fs::remove_file(node.incomplete_import_mark())?)
+        std::fs::remove_file(node.incomplete_import_mark())?;
+        let linked = is_installed
+            .then(|| stackstorm_dir::link(&config, false).unwrap_or_else(|error| format!("{LINK_NOTE} ({error:#})")));
+        anyhow::Ok(linked.unwrap_or_else(|| LINK_NOTE.to_owned()))
     })
     .await??;
-    print(&format!("{report}\n{}", prepared.notes))
+    print(&format!("{report}\n{links}\n{}", prepared.notes))
 }
 
 /// The node's data directory, ready for the import.

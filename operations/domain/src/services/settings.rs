@@ -25,6 +25,8 @@ pub struct Settings {
     pub index_urls: Vec<String>,
     /// Group that owns installed packs; by default the node's own.
     pub pack_group: Option<String>,
+    /// `content.stackstorm_dir`.
+    pub stackstorm_dir: Option<PathBuf>,
     /// Python packages that every pack can import (`content.base_requirements`).
     pub base_requirements: Vec<String>,
     /// Mask secrets in API responses and events (`api.mask_secrets`).
@@ -74,6 +76,7 @@ impl Default for Settings {
             shipped_packs: None,
             index_urls: vec!["https://index.stackstorm.org/v1/index.json".to_owned()],
             pack_group: None,
+            stackstorm_dir: None,
             base_requirements: Vec::new(),
             mask_secrets: true,
             chat_routes: vec![model::CHAT_ROUTE.to_owned()],
