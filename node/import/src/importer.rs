@@ -58,12 +58,14 @@ pub async fn import(target: Target, installation: Installation, source: Source) 
     let (installation, crypto, packs, report) = tokio::task::spawn_blocking(move || {
         let crypto = installation.crypto()?;
         let packs = copy_all(&installation, &files, dry_run, &mut report)?;
+        crate::differences::in_files(&installation, &mut report);
         Ok::<_, anyhow::Error>((installation, crypto, packs, report))
     })
     .await??;
     let (known, left_out) = (BTreeSet::new(), BTreeSet::new());
     let mut importer = Importer { target, source, crypto, report, known, left_out };
     importer.resources(&packs).await?;
+    importer.differences_in_actions().await?;
     importer.keys().await?;
     importer.people().await?;
     importer.roles().await?;

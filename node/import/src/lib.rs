@@ -9,6 +9,7 @@
 //!   that had not ended is replaced if it went on there and not here.
 
 mod access;
+mod differences;
 mod executions;
 mod file_copy;
 mod history;

@@ -49,6 +49,11 @@ impl Report {
         self.note("left out", kind, name.into(), reason.into());
     }
 
+    /// Notes that something will behave differently here.
+    pub fn differ(&mut self, kind: &'static str, name: String, difference: &str) {
+        self.note("differs", kind, name, difference.to_owned());
+    }
+
     /// Notes that the old installation doesn't have something that is here.
     pub fn name_other(&mut self, kind: &'static str, name: String) {
         self.list("only here", kind, name, "delete them if you have deleted them there".to_owned());

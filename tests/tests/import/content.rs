@@ -47,6 +47,7 @@ async fn workflow_is_left_out_with_a_task_that_cannot_go_on() -> Result<()> {
         }
     })?;
     let (planned, report) = (old.import(&["--dry-run"])?, old.import(&[])?);
+    assert!(says(&report, &["differs: ", "actions", "runners.isolate_actions"]), "{report}");
     assert!(says(&report, &["left out: 1 executions", "of their workflow", PAUSED_WORKFLOW]), "{report}");
     assert_eq!(planned, report);
     assert_eq!(codes(&old, &[PAUSED_WORKFLOW, TASK_OF_PAUSED, ASKING_WORKFLOW, INQUIRY]).await?, [404, 404, 200, 200]);
