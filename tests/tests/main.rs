@@ -30,6 +30,7 @@ mod local_api;
 mod monitoring;
 mod mounted_files;
 mod node;
+mod operators_habits;
 mod oversized;
 mod pack_environment;
 mod pack_install;

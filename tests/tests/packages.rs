@@ -117,7 +117,7 @@ async fn unoptimized_program_is_packaged_with_the_web_ui_and_the_manual() -> Res
 }
 
 /// Copies StackStorm's commands for administrators to where the packages install them, relative to each other.
-fn install_commands(prefix: &Path) -> Result<()> {
+pub fn install_commands(prefix: &Path) -> Result<()> {
     let (programs, library) = (prefix.join("bin"), prefix.join("lib/squall"));
     std::fs::create_dir_all(&programs)?;
     std::fs::create_dir_all(&library)?;
