@@ -6,6 +6,10 @@
 mark="$4=$1" grace=$2 mode=$3 purpose=$5
 export LC_ALL=C
 cd /proc && [ -r self/stat ] && [ -r self/environ ] || exit 1
+# Some builds of BusyBox search past a NUL byte only with -z, and others lack that option.
+search=-lsF
+printf 'a\000b' | grep -qF b || search=-lszF
+printf 'a\000b' | grep $search b >/dev/null || exit 1
 
 # Prints `session N` and `process N` for what belongs to the execution, and `unknown` if only root could rule out more.
 # The sessions of the previous scan are passed in, because they outlast the marked processes that led to them.
@@ -13,8 +17,8 @@ cd /proc && [ -r self/stat ] && [ -r self/environ ] || exit 1
 scan() {
     {
         # On the command line, the pattern would match grep itself.
-        echo "$mark" | grep -lsF -f - [0-9]*/environ
-        echo ": $mark;" | grep -lsF -f - [0-9]*/cmdline
+        echo "$mark" | grep $search -f - [0-9]*/environ
+        echo ": $mark;" | grep $search -f - [0-9]*/cmdline
         echo "$found"
         grep -s '' [0-9]*/stat
     } | awk -v self=$$ '
