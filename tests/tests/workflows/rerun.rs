@@ -136,3 +136,54 @@ tasks:
     assert_eq!(bed.api.get("/v1/executions?action=default.job").await?.as_array().map(Vec::len), Some(3));
     Ok(())
 }
+
+/// Runs `renew` and `reload` in a child workflow for each of three hosts. A step fails while its file exists.
+async fn failed_rollout(bed: &Bed, failing: &[&str]) -> Result<String> {
+    let files = failing.iter().map(|name| bed.file(name, "")).collect::<Result<Vec<_>>>()?;
+    let step = |name: &str| {
+        let cmd = format!("test ! -e {}{name}-<% ctx(host) %>", path(&files[0].with_file_name("")));
+        json!({"action": "core.local", "input": {"cmd": cmd}})
+    };
+    let mut tasks = json!({"renew": step("renew"), "reload": step("reload")});
+    tasks["renew"]["next"] = json!([{"when": "<% succeeded() %>", "do": "reload"}]);
+    let one = json!({"version": 1.0, "input": ["host"], "tasks": tasks});
+    bed.workflow("one", "orquesta", json!({"host": {"type": "string"}}), &one.to_string()).await?;
+    let each = json!({"with": "<% [a, b, c] %>", "action": "default.one host=<% item() %>"});
+    bed.workflow("all", "orquesta", json!({}), &json!({"version": 1.0, "tasks": {"each": each}}).to_string()).await?;
+    let failed = bed.ends("default.all", json!({})).await?;
+    assert_eq!(failed["status"], "failed");
+    files.iter().try_for_each(std::fs::remove_file)?;
+    Ok(text(&failed["id"]))
+}
+
+/// Returns the steps and hosts of a re-run of [`failed_rollout`].
+async fn repeated_steps(bed: &Bed, id: &str, body: serde_json::Value) -> Result<Vec<String>> {
+    let again = rerun(&bed.api, id, &body).await?;
+    bed.becomes(&again, "succeeded").await;
+    let children = bed.children(&again).await?;
+    let mut steps = Vec::from_iter(
+        children.iter().filter_map(|child| Some(child["parameters"]["cmd"].as_str()?.rsplit('/').next()?.to_owned())),
+    );
+    steps.sort();
+    Ok(steps)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_items_value_reaches_no_other() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let id = failed_rollout(&bed, &["reload-b", "reload-c"]).await?;
+    let children = bed.children(&id).await?;
+    let shown =
+        children.iter().find(|child| child["status"] == "failed" && !is_workflow(child)).context("a failed step")?;
+    let edit = |input| json!({"tasks": ["each.reload"], "input": {"each.reload": input}});
+    assert_refused(
+        &bed.api,
+        &id,
+        &edit(json!({"cmd": shown["parameters"]["cmd"], "timeout": 90})),
+        400,
+        "belongs to one item",
+    )
+    .await?;
+    assert_eq!(repeated_steps(&bed, &id, edit(json!({"timeout": 90}))).await?, ["reload-b", "reload-c"]);
+    Ok(())
+}

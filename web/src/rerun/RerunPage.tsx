@@ -91,8 +91,8 @@ function Form({ id, task, source, action }: FormProps): ReactNode {
   const rerunWith = (given: Record<string, unknown>): Rerun => {
     const values = sentValues(fields, earlier, given);
     if (!task) return { parameters: changedValues(earlier, values), pool };
-    // Each item has values of its own, so only what was changed is the same for all.
-    const input = { [task]: hasItems ? changedValues(earlier, values) : values };
+    // The task, or a workflow above it, may have items. Each has values of its own, which must reach no other.
+    const input = { [task]: changedValues(earlier, values) };
     return { tasks: [task], input, onlyFailedItems };
   };
   const running = useMutation({

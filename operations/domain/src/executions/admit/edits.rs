@@ -1,6 +1,6 @@
 //! Edits of tasks' inputs in a re-run: who may make them, and how approvals show them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use budget::Budget;
 use model::{Execution, Object};
@@ -69,6 +69,7 @@ pub(super) async fn check(
     services: &Services,
     history: &History,
     editor: Option<&str>,
+    reset: &[String],
     request: &mut ExecutionRequest,
 ) -> Result<Vec<String>> {
     let mut sentences = Vec::new();
@@ -87,6 +88,7 @@ pub(super) async fn check(
             Err(DomainError::Forbidden(_)) if changed.is_empty() => continue,
             checked => checked?,
         }
+        require_common_values(services, history, &task, reset, &input).await?;
         let mut shown = Object::new();
         if let Some(former) = &former {
             require_same_deciders(&task, &former.runner_type, &changed)?;
@@ -97,6 +99,40 @@ pub(super) async fn check(
         request.task_input.insert(task, input.into());
     }
     Ok(sentences)
+}
+
+/// Fails if an edit would give other items a text or list that only one item began with, such as its host. That happens
+/// when a client sends back the whole input of the item that it has shown.
+async fn require_common_values(
+    services: &Services,
+    history: &History,
+    task: &str,
+    reset: &[String],
+    input: &Object,
+) -> Result<()> {
+    let (mut seen, mut owners, before) = (BTreeSet::new(), BTreeMap::<&String, Vec<&[u64]>>::new(), Budget::mark());
+    for past in history.tasks.get(task).into_iter().flatten() {
+        before.refund();
+        if !past.items.is_empty()
+            && seen.insert(&past.items)
+            && let Some(execution) = services.store.read::<Execution>(past.id).await?
+        {
+            let changed = changed_names(&*secrets::parameters(services, &execution)?, input);
+            for (name, _) in
+                input.iter().filter(|(name, value)| !changed.contains(*name) && (value.is_string() || value.is_array()))
+            {
+                owners.entry(name).or_default().push(&past.items);
+            }
+        }
+    }
+    let repeated = history.repeated(task, reset);
+    let reaches_others =
+        |owners: &[&[u64]]| matches!(owners, [owner] if repeated.iter().any(|past| past.items != *owner));
+    let Some((name, _)) = owners.iter().find(|(_, owners)| reaches_others(owners)) else { return Ok(()) };
+    Err(DomainError::Invalid(format!(
+        "The value of \"{name}\" belongs to one item of task \"{task}\", and the re-run would give it to others. Send only the \
+         parameters that should change for all items."
+    )))
 }
 
 /// Fails if the task's action lacks one of the parameters, so that nobody is asked to approve a typo.
@@ -116,9 +152,9 @@ async fn compare(
     input: &Object,
 ) -> Result<(Option<Execution>, BTreeSet<String>)> {
     let (mut former, mut changed, before) = (None, BTreeSet::new(), Budget::mark());
-    for id in history.tasks.get(task).into_iter().flatten().rev() {
+    for past in history.tasks.get(task).into_iter().flatten().rev() {
         before.refund();
-        let Some(execution) = services.store.read::<Execution>(*id).await? else { continue };
+        let Some(execution) = services.store.read::<Execution>(past.id).await? else { continue };
         changed.extend(changed_names(&*secrets::parameters(services, &execution)?, input));
         former = Some(execution.doc);
         if changed.len() == input.len() {

@@ -21,8 +21,8 @@ const MAX_TASKS: usize = 1_000_000;
 pub(super) struct History {
     /// The executions that have represented the workflow.
     pub runs: Vec<PastRun>,
-    /// Executions by the name of their task, as a re-run spells it: `deploy.check`.
-    pub tasks: BTreeMap<String, Vec<Id>>,
+    /// Executions by the name of their task, as a re-run spells it: `deploy.check`. Oldest first.
+    pub tasks: BTreeMap<String, Vec<PastTask>>,
     /// Oldest first.
     pub approvals: Vec<PastApproval>,
     /// The latest time at which each definition was used.
@@ -39,6 +39,15 @@ pub(super) struct PastRun {
     pub pool: String,
     /// `true` if it began with renewed approvals.
     pub is_reapproved: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct PastTask {
+    pub id: Id,
+    /// The items of its [`Place`].
+    pub items: Vec<u64>,
+    pub started_at: Timestamp,
+    pub has_succeeded: bool,
 }
 
 #[derive(Debug)]
@@ -115,9 +124,36 @@ impl History {
             }
             before.refund();
         }
+        history.tasks.values_mut().for_each(|executions| executions.sort_by_key(|task| (task.started_at, task.id)));
         // Of two at the same time, the one that wasn't approved counts.
         history.approvals.sort_by_key(|approval| (approval.started_at, !approval.is_approved, approval.id));
         Ok(history)
+    }
+
+    /// Returns the latest execution of each item of a task.
+    pub fn latest(&self, task: &str) -> BTreeMap<&[u64], &PastTask> {
+        self.tasks.get(task).into_iter().flatten().map(|past| (&past.items[..], past)).collect()
+    }
+
+    /// Returns those of [`Self::latest`] that a re-run from the task repeats. At each level, items that have succeeded are
+    /// left out if one beside them hasn't, unless their task is in `reset`.
+    pub fn repeated(&self, task: &str, reset: &[String]) -> Vec<&PastTask> {
+        let (mut repeated, mut depth) = (Vec::from_iter(self.latest(task).into_values()), 0);
+        for level in task.match_indices('.').map(|(end, _)| &task[..end]).chain([task]) {
+            let latest = self.latest(level);
+            let above = std::mem::replace(&mut depth, latest.keys().map(|items| items.len()).max().unwrap_or_default());
+            let unfinished = BTreeSet::from_iter(
+                latest.values().filter(|past| !past.has_succeeded).map(|past| past.items.get(..above)),
+            );
+            let is_left_out = |past: &PastTask| {
+                let own = past.items.get(..depth).and_then(|items| latest.get(items));
+                own.is_some_and(|own| own.has_succeeded) && unfinished.contains(&past.items.get(..above))
+            };
+            if !reset.iter().any(|name| name == level) {
+                repeated.retain(|past| !is_left_out(past));
+            }
+        }
+        repeated
     }
 
     fn add_run(&mut self, services: &Services, run: &Execution) -> Result<()> {
@@ -138,8 +174,14 @@ impl History {
         if task.action_is_workflow {
             self.add_revisions(task);
         }
-        self.tasks.entry(place.task.clone()).or_default().push(task.id);
         let (action, started_at) = (task.action.clone(), task.start_timestamp);
+        let past = PastTask {
+            id: task.id,
+            items: place.items.clone(),
+            started_at,
+            has_succeeded: task.status == Status::Succeeded,
+        };
+        self.tasks.entry(place.task.clone()).or_default().push(past);
         if task.runner_type != approval::RUNNER {
             self.add_definition(Definition::Action { reference: action, snapshot: task.action_snapshot }, started_at);
             return Ok(());

@@ -122,7 +122,7 @@ impl Rerun<'_> {
         }
         if !tasks.is_empty() {
             let editor = edits::inherit(original, &tasks, requester, &mut request.task_input)?;
-            continue_workflow(services, original, editor, &mut request).await?;
+            continue_workflow(services, original, editor, &reset, &mut request).await?;
         }
         context.join_trace(original.trace_id());
         let [tasks, reset] = [tasks, reset].map(|names| Field::from((!names.is_empty()).then_some(names)));
@@ -192,6 +192,7 @@ async fn continue_workflow(
     services: &Services,
     original: &Execution,
     editor: Option<&str>,
+    reset: &[String],
     request: &mut ExecutionRequest,
 ) -> Result<()> {
     let history = History::read(services, original.id).await?;
@@ -200,7 +201,7 @@ async fn continue_workflow(
         continuation.requesters.extend(run.requesters.iter().cloned());
         request.secrets.extend(&run.secrets);
     }
-    continuation.edits = edits::check(services, &history, editor, request).await?;
+    continuation.edits = edits::check(services, &history, editor, reset, request).await?;
     continuation.editor = editor.filter(|_| !request.task_input.is_empty()).map(str::to_owned);
     // Tasks inherit the pool, so another one moves them to other machines.
     if let Some(pool) = request.pool.named.as_ref().filter(|pool| history.runs.iter().any(|run| run.pool != **pool)) {
