@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::workflows::{WorkflowStatus, WorkflowTask};
 use domain::executions::admit::{generations, reapproval, workflow_behind};
 use domain::{DomainError, executions};
 use model::execution::context::Field;
-use model::{Execution, Id, Object, Versioned, WorkflowLanguage};
+use model::{Execution, Id, Object, Status, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 use store::{Condition, Order, Query, StoreExt};
-use workflow::engine::MISTRAL;
 use workflow::engine::message::{self, NestedRerun, TaskRerun};
+use workflow::engine::{MISTRAL, view};
 use workflow_state::{TaskQuery, WorkflowRow};
 
 use super::Workflows;
@@ -129,9 +130,17 @@ impl Workflows {
             return self.continue_workflow(run, workflow, tasks, Vec::new()).await;
         }
         let asked = RerunPlan::from_execution(&rerun);
-        let mut below = Vec::new();
+        let (mut below, before) = (Vec::new(), budget::Budget::mark());
         for (task, wanted) in &asked.below {
-            below.extend(self.below(rerun.original, task, wanted).await?);
+            for mut nested in self.below(rerun.original, task, wanted).await? {
+                if nested.item.is_some()
+                    && let Some(original) = original_of(&nested)
+                {
+                    nested.link["tasks"] = json!(starting_points(&self.task_instances(original).await?, &wanted.tasks));
+                }
+                before.refund();
+                below.push(nested);
+            }
         }
         self.continue_workflow(run, workflow, self.instances(workflow, &rerun).await?, below).await
     }
@@ -141,6 +150,14 @@ impl Workflows {
         let workflow = workflow_behind(&self.services, execution).await?;
         let workflow = workflow.ok_or_else(|| HandoffError::refused("The execution to re-run no longer exists."))?;
         self.state.head(workflow).await?.ok_or_else(|| HandoffError::refused(GONE))
+    }
+
+    /// Returns none for a workflow that never began.
+    async fn task_instances(&self, execution: Id) -> Result<Vec<WorkflowTask>, HandoffError> {
+        match self.head_behind(execution).await {
+            Err(HandoffError::Refused(_)) => Ok(Vec::new()),
+            head => Ok(view::workflow_view(&*self.state, &head?).await?.tasks),
+        }
     }
 
     /// Returns the task instances of an Orquesta workflow that run again, in whole or in part.
@@ -227,6 +244,28 @@ impl Workflows {
         }
         Ok(routes)
     }
+}
+
+/// Returns the execution whose workflow a nested re-run continues.
+pub(super) fn original_of(nested: &NestedRerun) -> Option<Id> {
+    nested.link["ref"].as_str()?.parse().ok()
+}
+
+/// Returns the `wanted` tasks that an item's workflow has reached. If it has reached none, it continues where it failed.
+fn starting_points<'a>(instances: &'a [WorkflowTask], wanted: &'a [String]) -> Vec<&'a str> {
+    let latest = BTreeMap::from_iter(instances.iter().map(|task| (task.task.as_str(), task)));
+    let names = wanted.iter().map(String::as_str);
+    let reached =
+        Vec::from_iter(names.clone().filter(|name| name.split('.').next().is_some_and(|own| latest.contains_key(own))));
+    let failed = latest.values().filter(|task| task.status != WorkflowStatus::Execution(Status::Succeeded));
+    // The workflow has gone on after such a failure.
+    let handled = BTreeSet::from_iter(
+        instances.iter().filter_map(|task| task.before.as_ref()?.as_ref()).flat_map(BTreeMap::values),
+    );
+    let unhandled = failed.clone().filter(|task| task.seq.is_none_or(|seq| !handled.contains(&seq)));
+    let choices =
+        [reached, unhandled.map(|task| task.task.as_str()).collect(), failed.map(|task| task.task.as_str()).collect()];
+    choices.into_iter().find(|tasks| !tasks.is_empty()).unwrap_or_else(|| names.collect())
 }
 
 #[cfg(test)]

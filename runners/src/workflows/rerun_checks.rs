@@ -10,7 +10,7 @@ use domain::executions::admit::{generations, reapproval};
 use domain::executions::wait::approval;
 use domain::services::catalog::Plan;
 use futures::future::BoxFuture;
-use model::{DroppedAction, Execution, Id, Object, Resource as _, Status, Versioned};
+use model::{DroppedAction, Execution, Object, Resource as _, Status, Versioned};
 use store::{Query, StoreExt};
 use workflow::engine::{MISTRAL, load_conductor, mistral_rerun_refusal, view};
 use workflow::orquesta::{ConductError, Program};
@@ -19,7 +19,7 @@ use workflow_state::WorkflowRow;
 use super::Workflows;
 use super::handoff::HandoffError;
 use super::inspect::examine;
-use super::rerun::{GONE, Rerun, RerunPlan};
+use super::rerun::{GONE, Rerun, RerunPlan, original_of};
 
 /// Time after which a request leaves the checks to the re-run's runner.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
@@ -129,7 +129,7 @@ impl Workflows {
             let text = format!("The task \"{task}\" ran no workflow that could be run again in part.");
             let mut outcome = Err(HandoffError::refused(&text));
             for nested in self.below(rerun.original, &task, &wanted).await? {
-                let Some(original) = nested.link["ref"].as_str().and_then(|id| id.parse::<Id>().ok()) else { continue };
+                let Some(original) = original_of(&nested) else { continue };
                 outcome = self
                     .check(Rerun { original, tasks: wanted.tasks.clone(), reset: Vec::new(), input: Object::new() })
                     .await;

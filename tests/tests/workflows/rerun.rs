@@ -187,3 +187,14 @@ async fn one_items_value_reaches_no_other() -> Result<()> {
     assert_eq!(repeated_steps(&bed, &id, edit(json!({"timeout": 90}))).await?, ["reload-b", "reload-c"]);
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn item_that_failed_earlier_continues_from_its_own_failure() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let id = failed_rollout(&bed, &["reload-b", "renew-c"]).await?;
+    assert_eq!(
+        repeated_steps(&bed, &id, json!({"tasks": ["each.reload"]})).await?,
+        ["reload-b", "reload-c", "renew-c"]
+    );
+    Ok(())
+}
