@@ -85,6 +85,7 @@ async fn callers_cannot_steer_an_offered_workflow() -> Result<()> {
     refused(zoe, 403, &format!("POST {rerun}"), json!({"tasks": ["work"]}), STEERING).await?;
     refused_in_bulk(zoe, "rerun", &first_id(zoe, "/executions?action=core.noop").await, "acts as team").await?;
     let by_owner = create(ana, &rerun, json!({"tasks": ["work"]})).await?;
+    approve(ana).await?;
     assert_eq!(ana.finished(&by_owner, DEADLINE).await["status"], "succeeded");
 
     // A workflow of the caller's own around it changes nothing.
@@ -92,6 +93,7 @@ async fn callers_cannot_steer_an_offered_workflow() -> Result<()> {
     approve(admin).await?;
     assert_eq!(zoe.finished(&outer, DEADLINE).await["status"], "succeeded");
     let nested = create(zoe, &format!("/executions/{outer}/re_run"), json!({"tasks": ["call.work"]})).await?;
+    approve(admin).await?;
     let nested = zoe.finished(&nested, DEADLINE).await;
     assert!(nested["status"] == "failed" && nested.to_string().contains(STEERING), "{nested}");
 

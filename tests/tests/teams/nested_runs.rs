@@ -125,7 +125,9 @@ async fn work_follows_its_pack_to_a_renamed_team() -> Result<()> {
     expect(admin, 200, "PUT /teams/data", team).await?;
     approve(admin).await?;
     assert!(has_cleaned_up(ana, &run).await?);
-    for id in [create(ana, &format!("/executions/{run}/re_run"), json!({"tasks": ["last"]})).await?, delayed] {
+    let again = create(ana, &format!("/executions/{run}/re_run"), json!({"tasks": ["last"]})).await?;
+    approve(admin).await?;
+    for id in [again, delayed] {
         let ended = ana.finished(&id, DEADLINE).await;
         assert_eq!([&ended["status"], &ended["context"]["acting_team"]], ["succeeded", "data"], "{ended}");
     }

@@ -89,12 +89,13 @@ async fn tasks_name_those_who_approved_before_them() -> Result<()> {
     approve(&bed, &bed.api).await?;
     bed.becomes(&rollout, "succeeded").await;
     let rerun = bed.api.post(&format!("/v1/executions/{rollout}/re_run"), &json!({"tasks": ["rest"]})).await?;
+    approve(&bed, &ana).await?;
     bed.becomes(&text(&rerun["id"]), "succeeded").await;
     add_policy(&bed, "patch", "approval", json!({})).await?;
     let guarded = ana.run("default.patch", json!({})).await?;
     approve(&bed, &bed.api).await?;
     bed.becomes(&guarded, "succeeded").await;
-    let expected = json!([["st2admin"], ["ana", "st2admin"], ["ana", "st2admin"], ["ana"], null]);
+    let expected = json!([["st2admin"], ["ana"], ["ana", "st2admin"], ["ana"], null]);
     for query in ["db1", "db1&view=row"] {
         assert_eq!(on_host(&bed.api, query, "approved_by").await?, expected);
     }

@@ -113,7 +113,9 @@ async fn rerun_keeps_who_decides() -> Result<()> {
 async fn edited_input_is_approved_again() -> Result<()> {
     let bed = Bed::with_settings(&[]).await?;
     let id = approved_for_staging(&bed).await?;
-    bed.becomes(&rerun(&bed.api, &id, &json!({"tasks": ["go"]})).await?, "succeeded").await;
+    let unchanged = rerun(&bed.api, &id, &json!({"tasks": ["go"]})).await?;
+    assert!(decide(&bed, "approve").await?.to_string().contains("has already succeeded"));
+    bed.becomes(&unchanged, "succeeded").await;
     let body = edit("go", json!({"to": "production", "key": "hunter2222"}));
 
     let rejected = rerun(&bed.api, &id, &body).await?;
@@ -180,8 +182,10 @@ async fn changed_action_and_later_rejection_ask_again() -> Result<()> {
     let asked = decide(&bed, "approve").await?;
     assert!(text(&asked["approval"]["details"]).contains("\"default.ship\" has changed"), "{asked}");
     bed.becomes(&again, "succeeded").await;
-    // The new approval covers the new action.
-    bed.becomes(&rerun(&bed.api, &id, &go).await?, "succeeded").await;
+    // The new approval has covered the new action, but success has used it up.
+    let again = rerun(&bed.api, &id, &go).await?;
+    assert!(!decide(&bed, "approve").await?.to_string().contains("has changed"));
+    bed.becomes(&again, "succeeded").await;
 
     for body in [json!({"tasks": ["ok"]}), go] {
         let again = rerun(&bed.api, &id, &body).await?;

@@ -157,7 +157,9 @@ async fn changed_setting_asks_once_for_all_tasks_and_again_in_a_rerun() -> Resul
     assert_eq!(printed(&bed, &id, "succeeded").await?, ["production none", "old production"]);
 
     let from = |task: &str| json!({"tasks": [task]});
-    assert_eq!(printed(&bed, &rerun(&bed.api, &id, &from("tidy")).await?, "succeeded").await?, ["old production"]);
+    let again = rerun(&bed.api, &id, &from("tidy")).await?;
+    assert!(!decide_on(&bed, "has already succeeded", "approve").await?.to_string().contains("changed from"));
+    assert_eq!(printed(&bed, &again, "succeeded").await?, ["old production"]);
     configure(&bed, "third", "second-secret").await?;
     let again = rerun(&bed.api, &id, &from("go")).await?;
     decide_on(&bed, r#"to "third""#, "reject").await?;

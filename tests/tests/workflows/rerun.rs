@@ -130,9 +130,12 @@ tasks:
     assert_refused(&bed.api, &first, &json!({"parameters": {"note": "{{ nope }}"}}), 400, "nope").await?;
 
     let second = rerun(&bed.api, &first, &from("pick")).await?;
+    decide(&bed, "approve").await?;
     bed.becomes(&second, "succeeded").await;
     assert_refused(&bed.api, &first, &from("use"), 400, &format!("Re-run execution {second}")).await?;
-    bed.becomes(&rerun(&bed.api, &second, &from("use")).await?, "succeeded").await;
+    let third = rerun(&bed.api, &second, &from("use")).await?;
+    decide(&bed, "approve").await?;
+    bed.becomes(&third, "succeeded").await;
     assert_eq!(bed.api.get("/v1/executions?action=default.job").await?.as_array().map(Vec::len), Some(3));
     Ok(())
 }

@@ -34,6 +34,7 @@ pub(super) fn questions(history: &History, proposal: &Proposal) -> Vec<Question>
     for approval in &history.approvals {
         by_place.entry(&approval.place).or_default().push(approval);
     }
+    let successes = repeated_successes(history, proposal);
     let mut questions: BTreeMap<&Deciders, Question> = BTreeMap::new();
     for attempts in by_place.values() {
         let asked = attempts.iter().rev().find_map(|attempt| Some((attempt.id, attempt.deciders.as_ref()?)));
@@ -43,6 +44,13 @@ pub(super) fn questions(history: &History, proposal: &Proposal) -> Vec<Question>
             let since = approved_since(history, latest);
             let was_approved = |used: &&Definition| history.definitions.get(*used).is_some_and(|at| *at >= since);
             reasons.extend(proposal.replaced.iter().filter(was_approved).map(describe));
+            // An approval within the named task is given again anyway.
+            let used_up = successes
+                .iter()
+                .filter(|(named, at)| *at >= latest.started_at && !is_within(&latest.place.task, named));
+            reasons.extend(
+                used_up.map(|(named, _)| format!("From task \"{named}\", it repeats work that has already succeeded.")),
+            );
         } else if attempts.iter().any(|attempt| attempt.is_approved) {
             reasons.push(format!("Task \"{}\" was not approved when it last asked.", latest.place.task));
         }
@@ -56,13 +64,47 @@ pub(super) fn questions(history: &History, proposal: &Proposal) -> Vec<Question>
     questions.into_values().collect()
 }
 
+/// Returns the named tasks that would repeat a success, their own or one within them, with the start of the latest.
+fn repeated_successes<'a>(history: &History, proposal: &'a Proposal) -> Vec<(&'a String, Timestamp)> {
+    // After a failure that the workflow has handled, the tasks that followed it would run again.
+    let is_done = history.runs.iter().max_by_key(|run| (run.started_at, run.id)).is_some_and(|run| run.has_succeeded);
+    let approvals = BTreeSet::from_iter(history.approvals.iter().map(|approval| approval.id));
+    let latest_success = |named: &'a String| {
+        // A task without an action leaves no execution, so any work may follow it.
+        if !history.tasks.contains_key(named) {
+            let done =
+                history.tasks.values().flatten().filter(|past| past.has_succeeded && !approvals.contains(&past.id));
+            return Some((named, done.map(|past| past.started_at).max()?));
+        }
+        let repeated =
+            BTreeSet::from_iter(history.repeated(named, &proposal.reset).into_iter().map(|past| &past.items[..]));
+        let within = history
+            .tasks
+            .keys()
+            .filter(|task| is_within(task, named))
+            .flat_map(|task| history.latest(task).into_values());
+        let again = within.filter(|past| (0..=past.items.len()).any(|depth| repeated.contains(&past.items[..depth])));
+        let has_items = repeated.iter().any(|items| !items.is_empty());
+        Some((
+            named,
+            again.filter(|past| past.has_succeeded || (is_done && !has_items)).map(|past| past.started_at).max()?,
+        ))
+    };
+    proposal.tasks.iter().filter_map(latest_success).collect()
+}
+
+/// Returns `true` for a task itself, and for the tasks of its child workflows.
+fn is_within(task: &str, outer: &str) -> bool {
+    task.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+}
+
 impl Proposal {
     /// Returns `true` if the re-run repeats the approval with the same deciders, and starts nothing beside it.
     pub fn begins_by_asking(&self, latest: &PastApproval) -> bool {
         let Place { task, items } = &latest.place;
         self.tasks.iter().all(|named| {
             // The edited input of a child workflow could name other deciders.
-            let is_above = task.strip_prefix(named.as_str()).is_some_and(|rest| rest.starts_with('.'));
+            let is_above = is_within(task, named);
             let runs_again = items.is_empty() || !latest.is_approved || self.reset.contains(named);
             (named == task || (is_above && !self.is_edited)) && runs_again
         })
@@ -79,5 +121,48 @@ fn describe(replaced: &Definition) -> String {
     match replaced {
         Definition::Pack { name, .. } => format!("Pack \"{name}\" has changed since the approval."),
         Definition::Action { reference, .. } => format!("Action \"{reference}\" has changed since the approval."),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::history::PastTask;
+    use super::*;
+
+    #[test]
+    fn only_successes_that_would_run_again_count() {
+        let mut history = History::default();
+        for (task, items, has_succeeded) in [
+            ("each", &[0][..], true),
+            ("each.renew", &[0], true),
+            ("each.reload", &[0], true),
+            ("each", &[1], false),
+            ("each.renew", &[1], true),
+            ("each.reload", &[1], false),
+            ("ping", &[0], true),
+            ("ping", &[1], false),
+            ("pay", &[], false),
+            ("pay", &[], true),
+            ("mail", &[], true),
+            ("mail", &[], false),
+        ] {
+            let started_at = Timestamp::default();
+            let past = PastTask { id: Id::fresh(started_at), items: items.to_vec(), started_at, has_succeeded };
+            history.tasks.entry(task.to_owned()).or_default().push(past);
+        }
+        for (task, resets, expected) in [
+            ("each.reload", true, false),
+            ("each.renew", false, true),
+            ("each", false, true),
+            ("ping", false, false),
+            ("ping", true, true),
+            ("pay", false, true),
+            ("mail", true, false),
+        ] {
+            let tasks = vec![task.to_owned()];
+            let reset = if resets { tasks.clone() } else { Vec::new() };
+            let proposal = Proposal { tasks, reset, is_edited: false, replaced: BTreeSet::new() };
+            assert_eq!(!repeated_successes(&history, &proposal).is_empty(), expected, "{proposal:?}");
+        }
     }
 }

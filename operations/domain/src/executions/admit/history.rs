@@ -37,6 +37,7 @@ pub(super) struct PastRun {
     pub requesters: Vec<String>,
     pub secrets: SecretTexts,
     pub pool: String,
+    pub has_succeeded: bool,
     /// `true` if it began with renewed approvals.
     pub is_reapproved: bool,
 }
@@ -165,6 +166,7 @@ impl History {
             requesters: approval::requesters(run).map(str::to_owned).collect(),
             secrets: ExecutionSecrets::open(services, run)?.texts,
             pool: run.pool.to_string(),
+            has_succeeded: run.status == Status::Succeeded,
             is_reapproved: run.continuation.as_ref().is_some_and(|continuation| !continuation.approvals.is_empty()),
         });
         Ok(())
