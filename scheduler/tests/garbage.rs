@@ -83,6 +83,7 @@ async fn instance(bench: &Bench, status: InstanceStatus, at: Timestamp) -> Id {
         failure_reason: None,
         caused_by: None,
         only_rule: None,
+        started_by: None,
         team: None,
     };
     bench.services.store.insert(&instance).await.unwrap();

@@ -28,6 +28,7 @@ async fn fill(server: &Server, count: usize, size: usize) -> Vec<Id> {
             failure_reason: None,
             caused_by: None,
             only_rule: None,
+            started_by: None,
             team: None,
         };
         ids.push(instance.id);

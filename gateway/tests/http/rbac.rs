@@ -492,6 +492,7 @@ async fn events_of_others_are_not_shown_to_isolated_users() {
             failure_reason: None,
             caused_by: None,
             only_rule: None,
+            started_by: None,
             team: None,
         };
         server.insert(&instance).await;

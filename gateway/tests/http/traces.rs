@@ -22,6 +22,7 @@ async fn chain(server: &Server, tag: Option<&str>) -> (TriggerInstance, Executio
         failure_reason: None,
         caused_by: None,
         only_rule: None,
+        started_by: None,
         team: None,
     };
     server.insert(&instance).await;
@@ -165,6 +166,7 @@ async fn pages_go_on_to_the_last_trace() {
             failure_reason: None,
             caused_by: None,
             only_rule: None,
+            started_by: None,
             team: None,
         };
         server.insert(&instance).await;

@@ -227,3 +227,27 @@ async fn fraction_of_a_minute_expires() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn whoever_runs_a_schedule_now_is_not_the_second_person() -> Result<()> {
+    let (bed, ana) = with_ana().await?;
+    let second_person = json!({"title": "Go?", "allow_requester": false});
+    let action = guarded(&bed, "job", "orquesta", "core.approve", second_person.clone()).await?;
+    let policy = json!({"pack": "default", "name": "two", "resource_ref": action, "policy_type": "action.approval", "parameters": second_person});
+    bed.api.post("/v1/policies", &policy).await?;
+    let trigger = json!({"type": "core.st2.CronTimer", "parameters": {"crontab": "0 0 30 2 *"}});
+    bed.api
+        .post(
+            "/v1/rules",
+            &json!({"pack": "default", "name": "job", "enabled": true, "trigger": trigger, "action": {"ref": action}}),
+        )
+        .await?;
+    let started = bed.api.post("/v1/schedules/default.job/run", &json!({})).await?;
+    for _ in ["policy", "task"] {
+        let [asked] = pending(&bed).await;
+        assert_not_approvable(&bed.api, &asked, 403, "someone else has to decide").await?;
+        ana.post(&format!("/v1/inquiries/{asked}/approve"), &json!({})).await?;
+    }
+    bed.becomes(&text(&started["execution"]), "succeeded").await;
+    Ok(())
+}

@@ -79,6 +79,8 @@ pub struct Execution {
     #[serde(default, skip_serializing_if = "is_default")]
     pub untrusted: UntrustedText,
     pub restricted: Option<Box<restricted::RestrictedInput>>,
+    /// The user who had a schedule run now. It runs as its rule does, but approvals count that user as a requester.
+    pub started_by: Option<String>,
     pub result: Option<ResultValue>,
     /// Size of the serialised result in bytes.
     #[serde(default, skip_serializing_if = "is_default")]

@@ -186,6 +186,8 @@ pub struct TriggerInstance {
     pub caused_by: Option<Id>,
     /// For an extra tick of a timer: the only rule that receives it; not shown by the API.
     pub only_rule: Option<Id>,
+    /// For an extra tick: the user who asked for it; not shown by the API.
+    pub started_by: Option<String>,
     /// For an event of the node itself: the team whose execution, key or action it reports on; not shown by the API.
     pub team: Option<String>,
 }

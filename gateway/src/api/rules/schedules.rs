@@ -50,7 +50,7 @@ impl Handler for RunSchedule {
         require_action(&ctx, &rule)?;
         let id = ctx.derived_id.unwrap_or_else(|| Id::fresh(services.now()));
         let teams = services.rbac.teams().await?;
-        Response::json(&jobs::run_now(services, &rule, id, shows_runs(&ctx, &rule, &teams)).await?)
+        Response::json(&jobs::run_now(services, &rule, id, &ctx.identity.user, shows_runs(&ctx, &rule, &teams)).await?)
     }
 }
 

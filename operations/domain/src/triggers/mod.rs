@@ -131,6 +131,7 @@ pub fn pending_instance(
         failure_reason: None,
         caused_by: cause::current_cause(),
         only_rule: None,
+        started_by: None,
         team: None,
     }
 }

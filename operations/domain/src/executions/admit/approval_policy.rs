@@ -109,6 +109,7 @@ fn describe(services: &Services, policy: &Policy, execution: &Execution, paramet
     lines.extend(revision.map(|revision| format!("Revision: {revision}")));
     lines.extend(execution.root_action.iter().map(|workflow| format!("Workflow: {workflow}")));
     lines.extend(execution.cause.iter().map(|cause| format!("Rule: {}", cause.rule_ref)));
+    lines.extend(execution.started_by.iter().map(|user| format!("Started by: {user}")));
     lines.extend(execution.pool.unless_default().map(|pool| format!("Pool: {pool}")));
     lines.extend(execution.delay.map(|_| format!("Not before: {}", execution.ready_at())));
     let reason = execution.context.window_override().and_then(|decision| decision.reason.as_deref());

@@ -44,6 +44,7 @@ impl RuleFiring {
         };
         let request = ExecutionRequest {
             origin: Origin::Rule,
+            started_by: instance.started_by.clone(),
             source: ParameterSource::Authors(owner(services, rule).map(OwnedPrincipal::from).into_iter().collect()),
             action: rule.action.reference.clone(),
             parameters: rule.action.parameters.clone(),

@@ -314,6 +314,7 @@ fn build(
         secret_wait: None,
         wait: None,
         task_input: request.task_input,
+        started_by: request.started_by,
         continuation: request.continuation.filter(|_| plan.is_workflow() || plan.runner.name == approval::RUNNER),
         awaited_approvals: Vec::new(),
         awaits_choices: false,

@@ -227,6 +227,7 @@ impl Retry<'_> {
             notify_authors: original.notify_authors.clone(),
             callback: original.callback.clone(),
             cause: original.cause.clone(),
+            started_by: original.started_by.clone(),
             task_input: original.task_input.clone(),
             continuation: original.continuation.as_ref().map(|continuation| continuation.inherit()),
             ..inherited

@@ -85,6 +85,7 @@ pub(crate) struct ExecutionRequest {
     /// Parts of the request that may contain untrusted text. Such parameters aren't rendered.
     pub untrusted: UntrustedText,
     pub restricted: Option<Box<RestrictedInput>>,
+    pub started_by: Option<String>,
     /// The authors' templates in the untrusted parameters.
     pub fragments: Vec<TemplateFragment>,
     /// Snapshots that `cause` refers to.

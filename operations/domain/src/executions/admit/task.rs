@@ -120,6 +120,7 @@ impl<'a> Task<'a> {
             notify: self.notify,
             notify_authors,
             parent: Some(parent.id),
+            started_by: parent.started_by.clone(),
             root_action: Some(parent.root_action.as_ref().unwrap_or(&parent.action).clone()),
             nested_runs: parent.nested_runs.clone(),
             root_key: parent.key_link(),

@@ -48,10 +48,15 @@ pub fn response_schema(approval: &Approval) -> Object {
     }))
 }
 
-/// Returns the user for whom an execution runs, the author of its chat command, and those of the runs that it continues.
+/// Returns the user for whom an execution runs, the author of its chat command, whoever selected Run now, and
+/// those of the runs that it continues.
 pub(crate) fn requesters(execution: &Execution) -> impl Iterator<Item = &str> {
     let former = execution.continuation.iter().flat_map(|continuation| &continuation.requesters);
-    execution.user().into_iter().chain(execution.context.api_user.as_deref()).chain(former.map(String::as_str))
+    execution
+        .user()
+        .into_iter()
+        .chain(execution.context.api_user.as_deref())
+        .chain(former.chain(&execution.started_by).map(String::as_str))
 }
 
 /// Returns the user who has given an approval. The response to another inquiry may just as well be a no.

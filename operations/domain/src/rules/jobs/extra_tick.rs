@@ -19,7 +19,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Dispatches the tick with this id, unless it exists, and returns what the rule did with it. Without `shows_reason`, the
 /// result doesn't say why nothing started.
-pub async fn run_now(services: &Services, rule: &Rule, id: Id, shows_reason: bool) -> Result<ScheduleStart> {
+pub async fn run_now(
+    services: &Services,
+    rule: &Rule,
+    id: Id,
+    user: &str,
+    shows_reason: bool,
+) -> Result<ScheduleStart> {
     services.require(Feature::EXTRA_TICKS)?;
     let name = &rule.reference;
     if !services.catalog.trigger(&rule.trigger).await?.is_some_and(|trigger| trigger.is_timer()) {
@@ -32,7 +38,7 @@ pub async fn run_now(services: &Services, rule: &Rule, id: Id, shows_reason: boo
     }
     let now = services.now();
     let tick = pending_instance(services, id, &rule.trigger, timer::payload(now), now, None);
-    let tick = TriggerInstance { only_rule: Some(rule.id), ..tick };
+    let tick = TriggerInstance { only_rule: Some(rule.id), started_by: Some(user.to_owned()), ..tick };
     if services.store.insert_or_ignore(&tick).await? {
         services.enqueue_instance(Arc::new(Versioned { rev: 1, doc: tick })).await;
     }
