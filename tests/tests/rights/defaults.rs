@@ -1,4 +1,4 @@
-//! What is safe without being asked for.
+//! Safeguards that apply without being asked for.
 
 use std::process::Command;
 
@@ -153,4 +153,27 @@ async fn encrypted_setting_outlasts_edits_reloads_rotations_and_restores() -> Re
     site.node.restart().await?;
     site.admin = site.node.admin().await?;
     check(&site).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn approval_that_was_saved_on_the_node_stays_with_its_action() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    site.action("pay", "noop", "", json!({}))?;
+    site.st2("pack install ./ops")?;
+    let policy = "{name: two, resource_ref: ops.pay, policy_type: action.approval}";
+    let saved = site
+        .admin
+        .call(Method::PUT, "/v1/packs/ops/files", Some(&json!({"files": {"policies/two.yaml": policy}})))
+        .await?;
+    assert_eq!(saved.status, 200, "{}", saved.text);
+    let first = site.admin.get("/v1/packs/ops/revisions").await?[1]["id"].take();
+    site.action("pay", "noop", "", json!({"to": {"type": "string"}}))?;
+    for command in ["pack install ./ops", &format!("pack rollback ops {}", first.as_str().unwrap())] {
+        assert_has(site.st2(command)?, "keeps files that were added");
+        site.admin.get("/v1/policies/ops.two").await?;
+    }
+    std::fs::remove_file(site.path("ops/actions/pay.yaml"))?;
+    site.st2("pack install ./ops")?;
+    assert_eq!(site.admin.get("/v1/policies?pack=ops").await?, json!([]));
+    Ok(())
 }

@@ -101,7 +101,10 @@ impl Change {
     /// Makes the revisions the desired ones. Fails with `Stale` and the id of one whose [`Base`] is gone.
     pub async fn commit(&mut self, services: &Services, committer: &dyn Committer) -> store::Result<()> {
         for NewRevision { deployment, bundle, published, .. } in &mut self.revisions {
-            if let Some((id, published)) = deployment.origin.published.zip(published.take()) {
+            // A rollback may keep files on top of a revision that has edits itself.
+            if let Some((id, published)) = deployment.origin.published.zip(published.take())
+                && Id::of_content(&published) == id
+            {
                 services.store.put_blob(id, published).await?;
             }
             services.store.put_blob(deployment.content, std::mem::take(bundle)).await?;

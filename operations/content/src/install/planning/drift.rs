@@ -4,13 +4,15 @@ use std::collections::HashSet;
 
 use api::packs::{ChangedFile, FileChangeKind};
 use domain::Services;
-use model::{Id, PackDeployment, PackRevision, Timestamp};
+use domain::executions::admit::approval_policy;
+use model::{Id, PackDeployment, PackRevision, Policy, Timestamp};
 
 use crate::error::{InstallError, Result, blocking};
 use crate::install::history;
 use crate::kind::Kind;
 use crate::pack_dir::PackDir;
 use crate::registration::pack_registration::{PackRegistration, resource_name};
+use crate::registration::pack_resource::PackResource;
 use crate::revisions::bundle::{self, Entry, Tree};
 use crate::revisions::{activation, differences};
 
@@ -60,16 +62,21 @@ pub(crate) async fn stored(services: &Services, content: Id) -> Result<Vec<u8>> 
 
 /// Returns `true` if an edit may outlast an installation whose source lacks it.
 pub(crate) fn can_carry_over(edit: &ChangedFile) -> bool {
-    edit.change == FileChangeKind::Added && edit.path.starts_with("actions/")
+    edit.change == FileChangeKind::Added && (edit.path.starts_with("actions/") || edit.path.starts_with("policies/"))
 }
 
 /// Copies the files that were added below `actions/` into a new version of the pack, because actions that were created
 /// through the API consist of them. Files and actions that the new version has itself aren't copied, nor are files that
-/// can't be registered. Returns the bundle with them, or `None` if there are none.
-pub(crate) async fn carry_over(new: &PackRegistration<'_>, published: &[u8]) -> Result<Option<Vec<u8>>> {
+/// can't be registered. An approval that was added stays as long as its action does, and is all that a rollback keeps. Returns
+/// the bundle with these files, or `None` if there are none.
+pub(crate) async fn carry_over(
+    new: &PackRegistration<'_>,
+    published: &[u8],
+    is_rollback: bool,
+) -> Result<Option<Vec<u8>>> {
     let (services, pack) = (new.services, new.name());
     let mut added = of_pack(services, pack).await?;
-    added.retain(can_carry_over);
+    added.retain(|file| can_carry_over(file) && !(is_rollback && file.path.starts_with("actions/")));
     let current = activation::desired_deployment(services, pack).await?;
     let Some(current) = current.filter(|_| !added.is_empty()) else { return Ok(None) };
     let paths = added.iter().map(|file| file.path.clone()).collect();
@@ -77,11 +84,16 @@ pub(crate) async fn carry_over(new: &PackRegistration<'_>, published: &[u8]) -> 
     let old = PackRegistration::read(services, dir, Some(&paths)).await?;
     let own = new.files.resources.get(&Kind::Action).into_iter().flatten();
     let taken: HashSet<Option<&str>> = own.map(|file| resource_name(Kind::Action, file)).collect();
+    let mut staying = taken.clone();
     for file in old.files.resources.get(&Kind::Action).into_iter().flatten() {
         if taken.contains(&resource_name(Kind::Action, file)) || old.define(Kind::Action, file).is_err() {
             added.retain(|added| added.path != file.path);
+        } else {
+            staying.insert(resource_name(Kind::Action, file));
         }
     }
+    let approvals = needed_approvals(&old, new, &staying);
+    added.retain(|file| !file.path.starts_with("policies/") || approvals.contains(file.path.as_str()));
     let (edited, published, root) =
         (stored(services, current.content).await?, published.to_vec(), new.files.dir.path.clone());
     blocking(move || {
@@ -99,4 +111,34 @@ pub(crate) async fn carry_over(new: &PackRegistration<'_>, published: &[u8]) -> 
         is_changed.then(|| tree.to_bundle()).transpose()
     })
     .await
+}
+
+/// Returns the paths of the `added` approvals whose actions stay, unless the new version has a policy in their place.
+fn needed_approvals<'a>(
+    added: &'a PackRegistration<'_>,
+    new: &PackRegistration<'_>,
+    actions: &HashSet<Option<&str>>,
+) -> HashSet<&'a str> {
+    let published = policies(new);
+    let is_needed = |policy: &Policy| {
+        policy.policy_type == approval_policy::POLICY
+            && policy
+                .resource_ref
+                .split_once('.')
+                .is_some_and(|(pack, name)| pack != new.name() || actions.contains(&Some(name)))
+            && !published.iter().any(|(_, own)| {
+                own.name == policy.name
+                    || (own.policy_type == approval_policy::POLICY && own.resource_ref == policy.resource_ref)
+            })
+    };
+    policies(added).into_iter().filter(|(_, policy)| is_needed(policy)).map(|(path, _)| path).collect()
+}
+
+fn policies<'a>(pack: &'a PackRegistration<'_>) -> Vec<(&'a str, Box<Policy>)> {
+    let files = pack.files.resources.get(&Kind::Policy).into_iter().flatten();
+    let defined = files.filter_map(|file| match pack.define(Kind::Policy, file).ok()?.pop()? {
+        PackResource::Policy(policy) => Some((file.path.as_str(), policy)),
+        _ => None,
+    });
+    defined.collect()
 }

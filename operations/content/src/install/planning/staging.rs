@@ -124,15 +124,18 @@ pub async fn stage(
     let current = crate::revisions::activation::desired_deployment(services, &pack.reference).await?;
     let replaces = current.as_ref().map(|current| current.content);
     let registered = current.as_ref().map(registered_revision);
-    let (mut published, mut ignored_version) = (None, None);
-    if origin.cause != Some(RevisionCause::Rollback) {
+    let (is_rollback, mut ignored_version) = (origin.cause == Some(RevisionCause::Rollback), None);
+    if !is_rollback {
         ignored_version =
             origin.pin.take_if(|pin| origin.commit.is_none() && pin.trim_start_matches('v') != pack.version);
         origin.is_unpinned |= ignored_version.is_some();
         origin.published = Some(content);
         origin.python_settings = current.map(|current| current.origin.python_settings).unwrap_or_default();
-        let with_additions = Box::pin(drift::carry_over(&run, &bundle)).await?;
-        published = with_additions.map(|with_additions| std::mem::replace(&mut bundle, with_additions));
+    }
+    let with_additions = Box::pin(drift::carry_over(&run, &bundle, is_rollback)).await?;
+    let published = with_additions.map(|with_additions| std::mem::replace(&mut bundle, with_additions));
+    if published.is_some() {
+        origin.published.get_or_insert(content);
     }
     origin.version = Some(pack.version.clone());
     if let Some(given) = request.python_settings.get(requested) {
