@@ -8,6 +8,7 @@ import ast
 import json
 import os
 import sys
+import traceback
 from pathlib import Path
 
 SDK = {"oslo_config", "python_runner", "st2actions", "st2client", "st2common", "st2reactor", "st2tests"}
@@ -70,6 +71,11 @@ def main():
             exec("from %s import %s" % (module, ", ".join(names)) if names else "import " + module, {})
         except BaseException as error:
             if isinstance(error, ModuleNotFoundError) and error.name in found_later:
+                continue
+            # The base packages are about to replace the operating system's copy.
+            paths = [frame.filename for frame in traceback.extract_tb(error.__traceback__)]
+            of_system = {path.partition("-packages/")[2].partition("/")[0] for path in paths if path.startswith("/usr/lib")}
+            if not request["base"] and of_system.intersection(request["pending"]):
                 continue
             text = "%s: %s" % (type(error).__name__, str(error).partition("\n")[0][:300])
             failure = {"file": file, "module": module, "python": sys.version.split()[0], "error": text}
