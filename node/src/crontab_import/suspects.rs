@@ -23,7 +23,7 @@ pub fn guard(command: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns a warning if the first word is no program on this machine, and another command follows it.
+/// Returns a warning if the first word isn't a program on this machine, and another command follows it.
 pub fn user_column(command: &str, path: &str) -> Option<String> {
     let is_program = |name: &str| {
         BUILTINS.contains(&name)
@@ -32,6 +32,6 @@ pub fn user_column(command: &str, path: &str) -> Option<String> {
     let mut words = command.split_whitespace();
     let (first, second) = (words.next()?, words.next()?);
     (is_user_name(first) && !is_program(first) && (second.starts_with(['/', '(', '~']) || is_program(second))).then(
-        || format!("\"{first}\" is no program on this machine; if it is a user, import the file again with --system"),
+        || format!("\"{first}\" isn't a program on this machine; if it is a user, import the file again with --system"),
     )
 }
