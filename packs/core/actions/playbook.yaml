@@ -47,6 +47,12 @@ parameters:
     type: string
     description: Password for Ansible Vault.
     secret: true
+  vault_passwords:
+    type: object
+    description: Passwords for Ansible Vault, by vault ID.
+    additionalProperties:
+      type: string
+    secret: true
   cwd:
     type: string
     description: Directory in which Ansible looks for ansible.cfg, and at which relative paths start.

@@ -69,6 +69,14 @@ impl Ansible {
                 arguments.push(format!("{option}{}", file.display()));
             }
         }
+        for (number, (id, password)) in parameters.vault_passwords.iter().flatten().enumerate() {
+            // Ansible reads what follows the first `@` as a file or a program.
+            if id.is_empty() || id.contains('@') {
+                return Err(AttemptError::new("A vault ID in \"vault_passwords\" can't be empty or contain \"@\"."));
+            }
+            let file = workspace.write(&format!("vault{number}"), &format!("{}\n", password.trim_end())).await?;
+            arguments.push(format!("--vault-id={id}@{}", file.display()));
+        }
         if parameters.node_ssh_settings {
             let key = parameters.private_key.as_ref().map(|_| workspace.path().join(KEY_FILE));
             let is_node_user = user.as_ref().is_none_or(|user| user.uid == nix::unistd::geteuid().as_raw());

@@ -22,6 +22,8 @@ pub struct Parameters {
     pub private_key: Option<String>,
     pub node_ssh_settings: bool,
     pub vault_password: Option<String>,
+    /// By vault ID.
+    pub vault_passwords: Option<BTreeMap<String, String>>,
     pub cwd: Option<String>,
     /// In seconds.
     pub timeout: u64,

@@ -126,7 +126,8 @@ async fn checks_its_hosts(ansible: Ansible) -> Result<()> {
     let mut encrypt = std::process::Command::new("ansible-vault");
     encrypt.env("PATH", ansible.path()?.unwrap_or_default()).env("LC_ALL", "C.UTF-8");
     assert!(encrypt.args(["encrypt", "--vault-password-file"]).args([password, vault]).output()?.status.success());
-    (input["vault_password"], input["secret_vars"]) = (json!("vault key"), json!({"token": "it's hidden"}));
+    input["vault_passwords"] = json!({"test": "not this key", "prod": "vault key"});
+    (input["vault_password"], input["secret_vars"]) = (json!("nor this key"), json!({"token": "it's hidden"}));
     input["limit"] = json!("web,spare");
     input["addresses"] = json!({"spare": "127.0.0.1:1"});
     let result = &bed.ends("core.playbook", input.clone()).await?["result"];
@@ -135,6 +136,7 @@ async fn checks_its_hosts(ansible: Ansible) -> Result<()> {
     assert!(result.get("may_still_run_on").is_none(), "{result}");
     assert_eq!(result["addresses"]["web"], format!("127.0.0.1:{}", sshd.port));
 
+    (input["vault_password"], input["vault_passwords"]) = (json!("vault key"), json!({}));
     let logins = sshd.logins();
     input["addresses"] = json!({"web": "127.0.0.2"});
     for (limit, error) in

@@ -59,7 +59,7 @@ pub(super) fn find(reference: &str) -> Option<BundledAction> {
                 (AnsiblePattern, &["limit"]),
                 (AnsibleVariables, &["extra_vars", "secret_vars"]),
                 (Safeguard, &["node_ssh_settings"]),
-                (Value, &["addresses", "tags", "check", "diff", "private_key", "vault_password"]),
+                (Value, &["addresses", "tags", "check", "diff", "private_key", "vault_password", "vault_passwords"]),
             ],
         ),
         "core.sendmail" => (
