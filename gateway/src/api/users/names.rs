@@ -20,11 +20,11 @@ pub(super) async fn require_available(ctx: &RequestContext, name: &str) -> Resul
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     if name.len() > MAX_NAME_LENGTH
         || !name.starts_with(is_plain)
-        || !name.chars().all(|c| is_plain(c) || "._@-".contains(c))
+        || !name.chars().all(|c| is_plain(c) || "._@+-".contains(c))
     {
         let fault = format!(
             "A username must start with a lowercase letter (a-z) or a digit, and can also contain periods, hyphens, \
-             underscores and @. It can have up to {MAX_NAME_LENGTH} characters."
+             underscores, + and @. It can have up to {MAX_NAME_LENGTH} characters."
         );
         return Err(ApiError::bad_request(fault).field("name"));
     }
