@@ -30,9 +30,20 @@ pub fn unescape(quoted: &str, carriage_return: &str) -> String {
     Vec::from_iter(quoted.split(r"\\").map(unescape)).join(r"\\")
 }
 
+/// Returns `true` if a line of YAML ends with a value in double quotes. A plain value may end with a quote too.
+pub fn has_quoted_value(line: &str) -> bool {
+    line.ends_with('"') && (line.trim_start_matches([' ', '-']).starts_with('"') || line.contains(": \""))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn command_that_ends_with_a_quote_is_plain() {
+        let lines = [r#"cmd: printf "a\n""#, r#"stdout: "a\n""#, r#"  - "a\n""#];
+        assert_eq!(lines.map(has_quoted_value), [false, true, true]);
+    }
 
     #[test]
     fn escaped_backslash_begins_no_escape() {

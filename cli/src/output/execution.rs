@@ -132,7 +132,7 @@ fn block(value: &Value, style: &Style) -> String {
     let show = |line: &str| match line {
         "" => String::new(),
         // Only text in double quotes has escapes.
-        _ if line.ends_with('"') => format!("  {}", control::unescape(line, "\r")),
+        _ if control::has_quoted_value(line) => format!("  {}", control::unescape(line, "\r")),
         _ => format!("  {line}"),
     };
     format!("\n{}", Vec::from_iter(text.lines().map(show)).join("\n"))
