@@ -149,7 +149,7 @@ async fn every_hop_has_its_own_login() {
 async fn unknown_routes_are_refused() {
     for (config, reason) in [
         ("ProxyJmup gate", "config: line 1: Bad configuration option: proxyjmup"),
-        ("BindInterface lo", "BindInterface, which isn't supported"),
+        ("BindAddress localhost", "a name in BindAddress, which isn't supported"),
         ("ProxyCommand tunnel\nProxyUseFdpass yes", "ProxyUseFdpass, which isn't supported"),
     ] {
         let files = Files::new(config);

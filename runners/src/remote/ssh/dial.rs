@@ -73,7 +73,7 @@ impl Dialer {
 
     async fn open_once(&self, route: &Route, banners: Banners, deadline: Deadline) -> Result<Link, ConnectError> {
         let (transport, command) = match &route.via {
-            Via::Tcp(options) => (deadline.limit(Transport::tcp(&route.host, route.port, *options)).await??, None),
+            Via::Tcp(options) => (deadline.limit(Transport::tcp(&route.host, route.port, options)).await??, None),
             Via::JumpHost(through) => (self.jump_hosts.tunnel(self, through, route, deadline).await?, None),
             Via::Command(line) => {
                 let (transport, command) = deadline.limit(self.commands.start(line)).await??;

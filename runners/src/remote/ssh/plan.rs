@@ -188,7 +188,7 @@ impl Planner<'_> {
                 team: self.team.map(str::to_owned),
                 credential,
                 trust: trust(&config, &tokens),
-                via: Via::Tcp(config.tcp),
+                via: Via::Tcp(config.tcp.clone()),
             };
             let behind = role.behind().unwrap_or(&route);
             let hops = match (role, text(self.parameters, "bastion_host"), &config.proxy) {

@@ -29,10 +29,11 @@ pub enum Via {
     JumpHost(Arc<Route>),
 }
 
-#[derive(Debug, Clone, Copy, Default, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct TcpOptions {
     pub family: AddressFamily,
     pub bind_address: Option<IpAddr>,
+    pub bind_interface: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq)]

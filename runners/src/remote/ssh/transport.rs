@@ -34,7 +34,7 @@ impl Transport {
     }
 
     /// Connects to the first address of the host that accepts.
-    pub async fn tcp(host: &str, port: u16, options: TcpOptions) -> io::Result<Self> {
+    pub async fn tcp(host: &str, port: u16, options: &TcpOptions) -> io::Result<Self> {
         let mut last = io::Error::other("None of its addresses fits AddressFamily and BindAddress");
         for address in lookup_host((host, port)).await?.filter(|address| options.allows(address.ip())) {
             match connect(address, options).await {
@@ -80,11 +80,29 @@ impl Transport {
     }
 }
 
-async fn connect(address: SocketAddr, options: TcpOptions) -> io::Result<TcpStream> {
+async fn connect(address: SocketAddr, options: &TcpOptions) -> io::Result<TcpStream> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
     socket.set_nodelay(true)?;
     if let Some(local) = options.bind_address {
         socket.bind(SocketAddr::new(local, 0))?;
+    } else if let Some(interface) = &options.bind_interface {
+        socket
+            .bind_device(Some(interface.as_bytes()))
+            .map_err(|error| io::Error::other(format!("BindInterface {interface}: {error}")))?;
     }
     socket.connect(address).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn connection_needs_its_interface() {
+        let server = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let through = |name: &str| TcpOptions { bind_interface: Some(name.to_owned()), ..TcpOptions::default() };
+        connect(server.local_addr().unwrap(), &through("lo")).await.unwrap();
+        let error = connect(server.local_addr().unwrap(), &through("absent0")).await.unwrap_err();
+        assert!(error.to_string().starts_with("BindInterface absent0"), "{error}");
+    }
 }

@@ -56,7 +56,7 @@ impl HostConfig {
                     Ok(address) => config.tcp.bind_address = Some(address),
                     Err(_) => unsupported_binding = Some("a name in BindAddress"),
                 },
-                ("bindinterface", _) => unsupported_binding = Some("BindInterface"),
+                ("bindinterface", _) => config.tcp.bind_interface = Some(value.to_owned()),
                 ("identityfile", _) => config.identity_files.push(value.to_owned()),
                 ("certificatefile", _) => config.certificate_files.push(value.to_owned()),
                 ("identitiesonly", "yes") => config.identities_only = true,
