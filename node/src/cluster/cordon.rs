@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use bus::{Event, Subscription, SubscriptionItem, Topic};
+use bus::ContentChanges;
 use domain::Services;
 use model::{Cordon, Resource, Timestamp};
 use store::{Store, StoreError, StoreExt};
@@ -22,7 +22,8 @@ pub async fn read(store: &dyn Store, node: &str) -> Result<Option<Timestamp>, St
 
 /// Publishes the cordon to the runners, and lets the session drain while there is one. Never returns.
 pub async fn follow(services: Arc<Services>, membership: Arc<Membership>, readiness: Arc<NodeReadiness>) {
-    let (mut changes, mut sessions) = (services.bus.subscribe(&[Topic::Content]), membership.group.session());
+    let (mut changes, mut sessions) =
+        (ContentChanges::new(&*services.bus, &[Cordon::COLLECTION.name]), membership.group.session());
     loop {
         match read(&*services.store, &membership.name).await {
             Ok(cordoned_at) => publish(&readiness.cordon, cordoned_at),
@@ -34,7 +35,7 @@ pub async fn follow(services: Arc<Services>, membership: Arc<Membership>, readin
             tracing::debug!(%error, "the group doesn't know of the node's cordon yet");
         }
         tokio::select! {
-            () = changed(&mut changes) => {}
+            _ = changes.next() => {}
             Ok(()) = sessions.changed() => {}
             () = tokio::time::sleep(CHECK_INTERVAL) => {}
         }
@@ -48,15 +49,4 @@ pub fn publish(cordon: &watch::Sender<Option<Timestamp>>, cordoned_at: Option<Ti
             None => tracing::info!("the node takes work again"),
         }
     }
-}
-
-async fn changed(changes: &mut Subscription) {
-    while let Some(item) = changes.next().await {
-        if let SubscriptionItem::Event(event) = item
-            && matches!(&*event, Event::Content { collection, .. } if collection == Cordon::COLLECTION.name)
-        {
-            return;
-        }
-    }
-    std::future::pending().await
 }

@@ -7,6 +7,7 @@
 //! [`Bus`] is the port; [`local`] is the in-process adapter. Every adapter passes the `contract` suite. Messages only
 //! notify: the store holds the work, and the recovery tasks find there what was lost, repeated or reordered here.
 
+mod content_changes;
 #[cfg(feature = "contract")]
 #[path = "../tests/contract/mod.rs"]
 pub mod contract;
@@ -19,6 +20,7 @@ mod monitor;
 pub mod port;
 mod queue;
 
+pub use content_changes::{ContentChange, ContentChanges};
 pub use error::BusError;
 pub use fair_queue::FairQueue;
 pub use fanout::{Fanout, Subscription, SubscriptionItem};

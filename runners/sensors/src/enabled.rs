@@ -4,12 +4,10 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::time::Duration;
 
-use bus::Bus;
+use bus::{Bus, ContentChanges};
 use model::{Config, Pack, Resource, SensorType};
 use store::{Query, Store, StoreError, StoreExt};
 use tokio_util::sync::CancellationToken;
-
-use super::changes::ContentChanges;
 
 /// Interval between reads of the store, in addition to those after events.
 const RECONCILE_INTERVAL: Duration = Duration::from_secs(30);
@@ -47,7 +45,7 @@ where
                 }
             };
             tokio::select! {
-                () = changes.next() => {}
+                () = changes.next_batch() => {}
                 () = tokio::time::sleep(pause) => {}
             }
         }

@@ -14,7 +14,6 @@
 //! in messages of the [`protocol`] (docs/reference/sensor-protocol.md), stores its events (`dispatching`), and starts it again after
 //! failures ([`respawn`]) and changes. Processes and warm Python interpreters are those of `runners`, as for actions.
 
-mod changes;
 mod connection;
 pub mod container;
 mod dispatching;

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use bus::ContentChanges;
 use domain::Services;
 use domain::access::token_permissions;
 use model::{Config, ConfigSchema, Id, Key, Pack, Resource, SensorType, Team, Teams, Trigger, Versioned};
@@ -12,7 +13,6 @@ use serde_json::json;
 use store::{Condition, Query, StoreError, StoreExt};
 use tokio::sync::watch;
 
-use super::changes::ContentChanges;
 use super::{Owned, SensorOptions, changed};
 
 /// Delay before the store is read again after an error.
@@ -84,7 +84,7 @@ pub async fn watch_specs(
             pause = RETRY_DELAY;
         }
         tokio::select! {
-            () = changes.next() => {}
+            () = changes.next_batch() => {}
             () = tokio::time::sleep(pause) => {}
             () = other_sensors(&mut leases, &owned) => {}
         }

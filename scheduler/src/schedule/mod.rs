@@ -24,7 +24,7 @@ mod windows;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use bus::{Delivery, Event, Queue, Subscription, SubscriptionItem, Topic};
+use bus::{ContentChanges, Delivery, Queue};
 use coordinator::GrantStream;
 use domain::executions::wait::choices::{self, Review};
 use domain::executions::wait::permits::ReconcileReport;
@@ -106,7 +106,7 @@ struct SchedulerState {
     /// Pages of this node's waiters, after a change of policies.
     reviewed: mpsc::Receiver<Vec<Versioned<Execution>>>,
     grants: GrantStream,
-    events: Subscription,
+    policies: ContentChanges,
 }
 
 /// Schedules executions until `cancel`, or until the bus is closed. Any number of nodes run this role.
@@ -118,7 +118,7 @@ pub fn run_scheduler(services: Arc<Services>, settings: ScheduleSettings, cancel
             tokio::select! {
                 biased;
                 () = cancel.cancelled() => return,
-                Some(item) = state.events.next() => state.on_bus_event(item),
+                _ = state.policies.next() => state.on_policy_change(),
                 Some(event) = state.grants.next() => state.on_grant(event),
                 Some(outcome) = state.tasks.join_next() => state.on_step_outcome(outcome).await,
                 Some(page) = state.delayed.recv() => Box::pin(state.on_delayed_page(page)).await,
@@ -153,7 +153,7 @@ impl SchedulerState {
             delayed: mpsc::channel(1).1,
             reviewed: mpsc::channel(1).1,
             grants: services.coordinator.grants(),
-            events: services.bus.subscribe(&[Topic::Content]),
+            policies: ContentChanges::new(&*services.bus, &[Policy::COLLECTION.name]),
             services,
             settings,
         };
@@ -333,15 +333,6 @@ impl SchedulerState {
                 self.is_checking = false;
                 self.start_over();
             }
-        }
-    }
-
-    fn on_bus_event(&mut self, item: SubscriptionItem) {
-        let is_policy =
-            |event: &Event| matches!(event, Event::Content { collection, .. } if collection == Policy::COLLECTION.name);
-        match item {
-            SubscriptionItem::Event(event) if !is_policy(&event) => {}
-            SubscriptionItem::Event(_) | SubscriptionItem::Lost(_) => self.on_policy_change(),
         }
     }
 }

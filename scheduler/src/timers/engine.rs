@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use bus::{Event, Subscription, SubscriptionItem, Topic};
+use bus::{ContentChange, ContentChanges};
 use domain::Services;
 use domain::cluster::duty::{fence, run_while_leased};
 use domain::rules::stopped_timers;
@@ -56,7 +56,7 @@ async fn fire_while_held(
     lease: Lease,
     stop: CancellationToken,
 ) {
-    let changes = services.bus.subscribe(&[Topic::Content]);
+    let changes = ContentChanges::new(&*services.bus, &[Trigger::COLLECTION.name]);
     let Some(cursor) = read_cursor(&services, &stop).await else { return };
     let mut engine = Engine {
         decider: Decider::new(settings.catch_up_window.max(MIN_CATCH_UP_WINDOW), cursor),
@@ -105,7 +105,7 @@ struct Engine {
     decider: Decider,
     /// The stopped timers, and when they were last seen so. Nodes of earlier releases don't record a restart.
     stopped: HashMap<Id, Timestamp>,
-    changes: Subscription,
+    changes: ContentChanges,
     /// The cursor that was committed last, or is being committed.
     cursor: Timestamp,
     /// The time at which ticks were last due.
@@ -125,30 +125,26 @@ impl Engine {
         loop {
             self.tick();
             tokio::select! {
-                            () = self.stop.cancelled() => break,
-                            () = tokio::time::sleep_until(self.reload_at) => {
-                                self.load().await;
-            self.store_cursor();
-                            }
-                            () = sleep_until(self.decider.next(), &self.services) => {}
-                            Some(ended) = self.commits.join_next() => match ended {
-                                Ok(Some(first)) => {
-                                    if let Some(index) = self.in_flight.iter().position(|earliest| *earliest == first) {
-                                        self.in_flight.swap_remove(index);
-                                    }
-                                }
-                                Ok(None) => break,
-                                Err(error) => {
-                                    tracing::error!(%error, "a commit of ticks failed; the timers start over");
-                                    break;
-                                }
-                            },
-                            item = self.changes.next() => match item {
-                                Some(SubscriptionItem::Event(event)) => self.changed(&event).await,
-                                Some(SubscriptionItem::Lost(_)) => self.reload_at = Instant::now(),
-                                None => break,
-                            },
+                () = self.stop.cancelled() => break,
+                () = tokio::time::sleep_until(self.reload_at) => {
+                    self.load().await;
+                    self.store_cursor();
+                }
+                () = sleep_until(self.decider.next(), &self.services) => {}
+                Some(ended) = self.commits.join_next() => match ended {
+                    Ok(Some(first)) => {
+                        if let Some(index) = self.in_flight.iter().position(|earliest| *earliest == first) {
+                            self.in_flight.swap_remove(index);
                         }
+                    }
+                    Ok(None) => break,
+                    Err(error) => {
+                        tracing::error!(%error, "a commit of ticks failed; the timers start over");
+                        break;
+                    }
+                },
+                change = self.changes.next() => self.changed(change).await,
+            }
         }
         // Commits under way may still succeed. If they take longer than the lease, this future is dropped.
         while self.commits.join_next().await.is_some() {}
@@ -254,12 +250,12 @@ impl Engine {
         true
     }
 
-    async fn changed(&mut self, event: &Event) {
-        let Event::Content { collection, id, .. } = event else { return };
-        if collection != Trigger::COLLECTION.name {
+    async fn changed(&mut self, change: ContentChange) {
+        let ContentChange::Document(id) = change else {
+            self.reload_at = Instant::now();
             return;
-        }
-        if let Err(error) = self.reload(*id).await {
+        };
+        if let Err(error) = self.reload(id).await {
             tracing::warn!(trigger = %id, %error, "can't read a changed trigger; reading all");
             self.reload_at = Instant::now();
         }

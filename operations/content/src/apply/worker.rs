@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use bus::{Event, SubscriptionItem, Topic};
+use bus::ContentChanges;
 use domain::storage::lease::{Lease, LeaseTerms};
 use domain::{Result, Services};
 use futures::future::BoxFuture;
 use model::pack::apply::ApplyStatus;
 use model::{ApplyRun, Resource, Versioned};
 use store::{Order, StoreExt};
-use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::transaction::Transaction;
@@ -28,30 +27,15 @@ const MAX_COMPLETED_RUNS: u64 = 100;
 pub fn run_worker(context: &InstallContext, cancel: CancellationToken) -> BoxFuture<'_, ()> {
     // Boxed, so that its code is compiled in this crate only.
     Box::pin(async move {
-        let mut events = context.services.bus.subscribe(&[Topic::Content]);
+        let mut events = ContentChanges::new(&*context.services.bus, &[ApplyRun::COLLECTION.name]);
         while !cancel.is_cancelled() {
             let pause = step(context, &cancel).await.unwrap_or_else(|error| {
                 tracing::warn!(%error, "can't process the runs of `st2 apply`; trying again");
                 BUSY_POLL_INTERVAL
             });
-            let deadline = Instant::now() + pause;
-            loop {
-                tokio::select! {
-                    () = cancel.cancelled() => return,
-                    () = tokio::time::sleep_until(deadline) => break,
-                    received = events.next() => match received {
-                        Some(SubscriptionItem::Event(event)) if !is_about_runs(&event) => {}
-                        Some(_) => break,
-                        None => return,
-                    },
-                }
-            }
+            cancel.run_until_cancelled(tokio::time::timeout(pause, events.next())).await;
         }
     })
-}
-
-fn is_about_runs(event: &Event) -> bool {
-    matches!(event, Event::Content { collection, .. } if collection == ApplyRun::COLLECTION.name)
 }
 
 /// Carries out at most one run. Returns the time until the next check.

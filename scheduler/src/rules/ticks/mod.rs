@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use budget::Budget;
-use bus::{Event, SubscriptionItem, Topic};
+use bus::{ContentChange, ContentChanges};
 use domain::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use domain::{DomainError, Services};
 use model::rule::schedule::{TickOutcome, TickRecord};
@@ -34,7 +34,7 @@ const CONCURRENCY: usize = 8;
 
 /// Never returns.
 pub(super) async fn watch(services: &Arc<Services>) {
-    let mut changes = services.bus.subscribe(&[Topic::Content]);
+    let mut changes = ContentChanges::new(&*services.bus, &[Rule::COLLECTION.name]);
     let (mut changed, mut sweep_at) = (HashSet::new(), Instant::now());
     loop {
         if sweep_at <= Instant::now() {
@@ -51,15 +51,8 @@ pub(super) async fn watch(services: &Arc<Services>) {
             && let Ok(item) = timeout_at(poll_at, changes.next()).await
         {
             match item {
-                Some(SubscriptionItem::Event(event)) => {
-                    if let Event::Content { collection, id, .. } = &*event
-                        && collection == Rule::COLLECTION.name
-                    {
-                        changed.insert(*id);
-                    }
-                }
-                Some(SubscriptionItem::Lost(_)) => sweep_at = Instant::now(),
-                None => tokio::time::sleep_until(poll_at).await,
+                ContentChange::Document(id) => _ = changed.insert(id),
+                ContentChange::Unknown => sweep_at = Instant::now(),
             }
         }
     }

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use bus::Topic;
+use bus::ContentChanges;
 use domain::Services;
-use model::{Id, PackDeployment, PackNodeStatus};
+use model::{Id, PackDeployment, PackNodeStatus, Resource};
 use store::{Condition, Order, Query, StoreExt};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -14,8 +14,7 @@ use crate::error::Result;
 use crate::install::InstallContext;
 use crate::install::python::virtualenv;
 use crate::registration::upsert::upsert;
-use crate::revisions::activation;
-use crate::revisions::activation::Obstacle;
+use crate::revisions::activation::{self, Obstacle};
 
 /// Interval between checks for reports whose event was missed.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -99,7 +98,7 @@ pub(crate) async fn wait_until_deployed(
 ) -> Result<Vec<String>> {
     let services = &context.services;
     let deadline = Instant::now() + patience;
-    let mut events = services.bus.subscribe(&[Topic::Content]);
+    let mut events = ContentChanges::new(&*services.bus, &[PackNodeStatus::COLLECTION.name]);
     let mut told = BTreeSet::new();
     loop {
         let Some(up) = services.nodes.as_ref().and_then(|nodes| nodes.nodes_with_packs()) else {
@@ -133,6 +132,6 @@ pub(crate) async fn wait_until_deployed(
         }
         // Waits for the next event, or until the next check for missed ones.
         let next = tokio::time::timeout(POLL_INTERVAL.min(deadline - now), events.next());
-        drop(stop.run_until_cancelled(next).await);
+        stop.run_until_cancelled(next).await;
     }
 }

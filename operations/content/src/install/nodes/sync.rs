@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use bus::{Event, SubscriptionItem, Topic};
+use bus::ContentChanges;
 use futures::future::BoxFuture;
 use model::{
     Backoff, Config, Id, PackDeployment, PackOverrides, PackRemoval, PythonSettings, Resource, Timestamp, Versioned,
@@ -21,9 +21,9 @@ use crate::install::python::virtualenv::{self, BuildRequest};
 use crate::install::{InstallContext, change, packs_root, proxies, removal};
 use crate::registration::config_sync;
 pub use crate::registration::upsert::announce;
-use crate::revisions::activation::Obstacle;
+use crate::revisions::activation::{self, Obstacle};
+use crate::revisions::expiry;
 use crate::revisions::pack_path::{self, PackPath, TURN};
-use crate::revisions::{activation, expiry};
 
 const SYNC_INTERVAL: Duration = Duration::from_secs(30);
 
@@ -44,7 +44,10 @@ pub fn run_sync(context: &InstallContext, cancel: CancellationToken) -> BoxFutur
 }
 
 async fn keep_in_sync(context: &InstallContext, cancel: CancellationToken) {
-    let mut events = context.services.bus.subscribe(&[Topic::Content]);
+    let mut events = ContentChanges::new(
+        &*context.services.bus,
+        &[PackDeployment::COLLECTION.name, Config::COLLECTION.name, PackOverrides::COLLECTION.name],
+    );
     let mut work = SyncState::default();
     loop {
         let pause = match sync_once(context, &mut work).await {
@@ -54,29 +57,13 @@ async fn keep_in_sync(context: &InstallContext, cancel: CancellationToken) {
                 INITIAL_BACKOFF
             }
         };
-        let again = tokio::time::sleep(pause);
-        tokio::pin!(again);
-        loop {
-            tokio::select! {
-                () = cancel.cancelled() => return,
-                () = &mut again => break,
-                Some(done) = work.running.join_next() => {
-                    work.ended(done);
-                    break;
-                }
-                received = events.next() => match received {
-                    Some(SubscriptionItem::Event(event)) if !concerns(&event) => {}
-                    Some(_) => break,
-                    None => return,
-                },
-            }
+        tokio::select! {
+            () = cancel.cancelled() => return,
+            () = tokio::time::sleep(pause) => {}
+            Some(done) = work.running.join_next() => work.ended(done),
+            _ = events.next() => {}
         }
     }
-}
-
-fn concerns(event: &Event) -> bool {
-    let follows = [PackDeployment::COLLECTION.name, Config::COLLECTION.name, PackOverrides::COLLECTION.name];
-    matches!(event, Event::Content { collection, .. } if follows.contains(&collection.as_str()))
 }
 
 /// State of all deployments on this node. They run concurrently, because one may take long (for a virtualenv).
