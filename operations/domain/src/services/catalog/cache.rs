@@ -2,6 +2,7 @@
 
 use std::convert::Infallible;
 use std::future::Future;
+use std::sync::LazyLock;
 
 use quick_cache::sync::Cache as Entries;
 use store::StoreError;
@@ -13,11 +14,11 @@ type Loaded<V> = Result<Option<V>, StoreError>;
 
 /// Values by name. One caller reads a value while others wait for it.
 #[derive(Debug)]
-pub(super) struct Cache<V>(Entries<String, Loaded<V>>);
+pub(super) struct Cache<V>(LazyLock<Entries<String, Loaded<V>>>);
 
 impl<V: Clone> Default for Cache<V> {
     fn default() -> Self {
-        Self(Entries::new(MAX_ENTRIES))
+        Self(LazyLock::new(|| Entries::new(MAX_ENTRIES)))
     }
 }
 

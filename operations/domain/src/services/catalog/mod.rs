@@ -5,6 +5,7 @@ mod cache;
 pub mod durations;
 mod host_parameters;
 mod policies;
+mod version;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -14,27 +15,24 @@ use bus::{Bus, Event, SubscriptionItem, Topic};
 use model::resource::to_object;
 use model::schema::effective_parameters;
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, DroppedAction, FormerSecrets, Id, Object, Pack, PackBehavior,
-    PackDeployment, Policy, Pool, PoolName, Resource, ResourceSnapshot, Route, Rule, RuleBreaker, RuleMute, RunnerType,
-    Trigger, TriggerType, WebhookSettings, WorkflowLanguage, has_text,
+    Action, ActionAlias, Config, ConfigSchema, FormerSecrets, Id, Object, Pack, PackBehavior, PackDeployment, Policy,
+    Pool, PoolName, Resource, ResourceSnapshot, Route, Rule, RunnerType, Trigger, TriggerType, WebhookSettings,
+    WorkflowLanguage, has_text,
 };
 use parking_lot::Mutex;
 use serde_json::Value;
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
 use tokio_util::sync::CancellationToken;
 
+use self::version::Caches;
 use crate::datastore::quota::DatastoreUsage;
 use crate::rules::flow_control::brakes::Brakes;
-use cache::Cache;
 
 /// Maximum time until a change takes effect whose event was lost: the node that wrote it may have crashed before it
 /// published the event, or may not know that the write succeeded.
 const REFRESH: Duration = Duration::from_secs(60);
 /// Time for which settings are read from the store after lost events. A bus reports them more often during an outage.
 const UNCACHED_AFTER_LOSS: Duration = Duration::from_secs(25);
-/// Collections that a refresh keeps while they are known to be unchanged. Otherwise an occasional event would pay for
-/// reading and compiling all rules of its trigger. Other entries are cheap to read again, and dropping them frees memory.
-const KEPT_WHILE_UNCHANGED: [&str; 3] = [Rule::COLLECTION.name, Trigger::COLLECTION.name, TriggerType::COLLECTION.name];
 
 type TriggersByUrl = HashMap<String, Arc<Vec<Arc<Trigger>>>>;
 
@@ -101,72 +99,6 @@ pub struct Catalog {
     pub(crate) datastore_usage: DatastoreUsage,
 }
 
-#[derive(Debug, Default)]
-struct Caches {
-    actions: Cache<Arc<Action>>,
-    /// Each action with the revision that was registered when it was read.
-    action_revisions: Cache<(Arc<Action>, Option<Id>)>,
-    runner_types: Cache<Arc<RunnerType>>,
-    plans: Cache<Arc<Plan>>,
-    action_digests: Cache<Arc<ResourceSnapshot>>,
-    rules: Cache<Arc<Vec<Arc<Rule>>>>,
-    brakes: Cache<Arc<Brakes>>,
-    triggers: Cache<Arc<Trigger>>,
-    triggers_by_type: Cache<Arc<Vec<Arc<Trigger>>>>,
-    webhooks: Cache<Arc<TriggersByUrl>>,
-    webhook_settings: Cache<Arc<HashMap<String, Arc<WebhookSettings>>>>,
-    trigger_types: Cache<Arc<TriggerType>>,
-    all_policies: Cache<Arc<Vec<Arc<Policy>>>>,
-    policies: Cache<Arc<Vec<Arc<Policy>>>>,
-    aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
-    routes: Cache<Arc<Vec<Arc<Route>>>>,
-    packs: Cache<Arc<Pack>>,
-    pack_pools: Cache<Option<String>>,
-    behaviors: Cache<PackBehavior>,
-    pools: Cache<Arc<Vec<Pool>>>,
-    revisions: Cache<Option<Id>>,
-    configs: Cache<Option<Arc<Config>>>,
-    config_schemas: Cache<Option<Arc<ConfigSchema>>>,
-    former_secrets: Cache<Arc<HashMap<Id, Arc<FormerSecrets>>>>,
-    snapshots: Cache<Arc<ResourceSnapshot>>,
-}
-
-impl Caches {
-    fn forget(&self, collection: &str) {
-        let is = |declared: &model::Collection| declared.name == collection;
-        // Actions and their revision change in one commit, but its events arrive one by one.
-        let is_registration = is(Action::COLLECTION) || is(PackDeployment::COLLECTION);
-        self.actions.clear_if(is_registration);
-        self.action_revisions.clear_if(is_registration);
-        self.action_digests.clear_if(is_registration);
-        self.runner_types.clear_if(is(RunnerType::COLLECTION));
-        self.plans.clear_if(is_registration || is(RunnerType::COLLECTION));
-        self.rules.clear_if(is(Rule::COLLECTION));
-        self.brakes.clear_if(is(Rule::COLLECTION) || is(RuleMute::COLLECTION) || is(RuleBreaker::COLLECTION));
-        self.triggers.clear_if(is(Trigger::COLLECTION));
-        self.triggers_by_type.clear_if(is(Trigger::COLLECTION));
-        self.webhooks.clear_if(is(Trigger::COLLECTION));
-        self.webhook_settings.clear_if(is(WebhookSettings::COLLECTION));
-        self.trigger_types.clear_if(is(TriggerType::COLLECTION));
-        // A new action must never be seen without its policies.
-        let affects_policies = is_registration || is(Policy::COLLECTION) || is(DroppedAction::COLLECTION);
-        self.all_policies.clear_if(affects_policies);
-        self.policies.clear_if(affects_policies);
-        self.aliases.clear_if(is(ActionAlias::COLLECTION));
-        self.routes.clear_if(is(Route::COLLECTION));
-        self.packs.clear_if(is(Pack::COLLECTION));
-        self.pack_pools.clear_if(is(Pack::COLLECTION));
-        self.behaviors.clear_if(is(Pack::COLLECTION));
-        self.pools.clear_if(is(Pool::COLLECTION));
-        self.revisions.clear_if(is_registration);
-        self.configs.clear_if(is(Config::COLLECTION));
-        self.config_schemas.clear_if(is(ConfigSchema::COLLECTION));
-        // They are written before the schemas that they outlast, and must never be older than these.
-        self.former_secrets.clear_if(is(Action::COLLECTION) || is(ConfigSchema::COLLECTION));
-        self.snapshots.clear_if(is(ResourceSnapshot::COLLECTION));
-    }
-}
-
 impl Catalog {
     pub fn new(store: Arc<dyn Store>) -> Self {
         Self {
@@ -188,7 +120,7 @@ impl Catalog {
     }
 
     pub async fn action(&self, reference: &str) -> Result<Option<Arc<Action>>, StoreError> {
-        self.caches.actions.get(reference, self.one("ref", reference)).await
+        self.caches.content().actions.get(reference, self.one("ref", reference)).await
     }
 
     /// Returns a snapshot of the [digests](Action::digest) of a pack's actions, by ref. It may not be stored yet.
@@ -203,16 +135,17 @@ impl Catalog {
             }
             Ok(Some(Arc::new(ResourceSnapshot::new(digests.into()))))
         };
-        self.caches.action_digests.get(pack, load).await
+        self.caches.content().action_digests.get(pack, load).await
     }
 
     pub async fn runner_type(&self, name: &str) -> Result<Option<Arc<RunnerType>>, StoreError> {
-        self.caches.runner_types.get(name, self.one("name", name)).await
+        self.caches.content().runner_types.get(name, self.one("name", name)).await
     }
 
     /// Returns an action with its runner type; `None` if either doesn't exist.
     pub async fn plan(&self, action_ref: &str) -> Result<Option<Arc<Plan>>, StoreError> {
         self.caches
+            .content()
             .plans
             .get(action_ref, async {
                 let Some(action) = self.action(action_ref).await? else { return Ok(None) };
@@ -225,7 +158,7 @@ impl Catalog {
     /// Returns the enabled rules of a trigger, sorted by id.
     pub async fn rules_of(&self, trigger_ref: &str) -> Result<Arc<Vec<Arc<Rule>>>, StoreError> {
         let query = Query::eq("trigger", trigger_ref).and(Condition::Eq("enabled", true.into()));
-        Ok(self.caches.rules.get(trigger_ref, self.several(query)).await?.unwrap_or_default())
+        Ok(self.caches.rules().rules.get(trigger_ref, self.several(query)).await?.unwrap_or_default())
     }
 
     /// Returns the mutes and suspensions of rules.
@@ -235,17 +168,17 @@ impl Catalog {
     }
 
     pub async fn trigger(&self, reference: &str) -> Result<Option<Arc<Trigger>>, StoreError> {
-        self.caches.triggers.get(reference, self.one("ref", reference)).await
+        self.caches.rules().triggers.get(reference, self.one("ref", reference)).await
     }
 
     pub async fn trigger_type(&self, reference: &str) -> Result<Option<Arc<TriggerType>>, StoreError> {
-        self.caches.trigger_types.get(reference, self.one("ref", reference)).await
+        self.caches.rules().trigger_types.get(reference, self.one("ref", reference)).await
     }
 
     /// Returns all triggers of a type (webhooks, timers).
     pub async fn triggers_of_type(&self, type_ref: &str) -> Result<Arc<Vec<Arc<Trigger>>>, StoreError> {
         let query = Query::eq("type", type_ref);
-        Ok(self.caches.triggers_by_type.get(type_ref, self.several(query)).await?.unwrap_or_default())
+        Ok(self.caches.rules().triggers_by_type.get(type_ref, self.several(query)).await?.unwrap_or_default())
     }
 
     /// Returns the triggers of the webhook with this [URL](Trigger::webhook_url); `None` if there are none.
@@ -259,7 +192,7 @@ impl Catalog {
             }
             Ok(Some(Arc::new(by_url)))
         };
-        Ok(self.caches.webhooks.get("", load).await?.and_then(|all| all.get(url).cloned()))
+        Ok(self.caches.rules().webhooks.get("", load).await?.and_then(|all| all.get(url).cloned()))
     }
 
     /// Returns the settings of a webhook's URL, if they are enabled. Those of all URLs are one entry of the cache, because
@@ -270,28 +203,28 @@ impl Catalog {
             let enabled = all.into_iter().filter(|settings| settings.enabled);
             Ok(Some(Arc::new(enabled.map(|settings| (settings.url.clone(), Arc::new(settings.doc))).collect())))
         };
-        Ok(self.caches.webhook_settings.get("", load).await?.and_then(|all| all.get(url).cloned()))
+        Ok(self.caches.content().webhook_settings.get("", load).await?.and_then(|all| all.get(url).cloned()))
     }
 
     /// Returns all routes, including disabled ones.
     pub async fn routes(&self) -> Result<Arc<Vec<Arc<Route>>>, StoreError> {
-        Ok(self.caches.routes.get("", self.several(Query::all())).await?.unwrap_or_default())
+        Ok(self.caches.content().routes.get("", self.several(Query::all())).await?.unwrap_or_default())
     }
 
     /// Returns all aliases, sorted by pack and name.
     pub async fn aliases(&self) -> Result<Arc<Vec<Arc<ActionAlias>>>, StoreError> {
         let query = Query::all().order(Order::Asc("pack")).order(Order::Asc("name"));
-        Ok(self.caches.aliases.get("", self.several(query)).await?.unwrap_or_default())
+        Ok(self.caches.content().aliases.get("", self.several(query)).await?.unwrap_or_default())
     }
 
     pub async fn pack(&self, reference: &str) -> Result<Option<Arc<Pack>>, StoreError> {
-        self.caches.packs.get(reference, self.one("ref", reference)).await
+        self.caches.content().packs.get(reference, self.one("ref", reference)).await
     }
 
     /// Returns the `pool` of a pack's manifest.
     pub async fn pack_pool(&self, pack: &str) -> Result<Option<String>, StoreError> {
         let load = async { Ok(Some(self.one::<Pack>("ref", pack).await?.and_then(|pack| pack.pool.clone()))) };
-        Ok(self.caches.pack_pools.get(pack, load).await?.flatten())
+        Ok(self.caches.content().pack_pools.get(pack, load).await?.flatten())
     }
 
     /// Returns the behavior of a registered pack, or else the default.
@@ -300,7 +233,7 @@ impl Catalog {
             let pack = self.one::<Pack>("ref", pack).await?;
             Ok(Some(pack.and_then(|pack| PackBehavior::from_manifest(&pack.rest).ok()).unwrap_or_default()))
         };
-        Ok(self.caches.behaviors.get(pack, load).await?.unwrap_or_default())
+        Ok(self.caches.content().behaviors.get(pack, load).await?.unwrap_or_default())
     }
 
     /// Returns the default pool, and then the others by name.
@@ -311,13 +244,13 @@ impl Catalog {
             pools.sort_by(|a, b| a.name.cmp(&b.name));
             Ok(Some(Arc::new(pools)))
         };
-        Ok(self.caches.pools.get("", load).await?.unwrap_or_default())
+        Ok(self.caches.content().pools.get("", load).await?.unwrap_or_default())
     }
 
     /// Returns the [`registered_revision`] of a pack; `None` if the pack has no revisions.
     pub async fn revision(&self, pack: &str) -> Result<Option<Id>, StoreError> {
         let load = async { self.read_revision(pack).await.map(Some) };
-        Ok(self.caches.revisions.get(pack, load).await?.flatten())
+        Ok(self.caches.content().revisions.get(pack, load).await?.flatten())
     }
 
     /// Returns the revision with which an action was registered, if that is certain. [`Self::action`] and
@@ -329,7 +262,7 @@ impl Catalog {
             let is_certain = is_stored && self.read_revision(&action.pack).await? == before;
             Ok(is_certain.then(|| (action.clone(), before)))
         };
-        let found = self.caches.action_revisions.get(&action.reference, load).await?;
+        let found = self.caches.content().action_revisions.get(&action.reference, load).await?;
         Ok(found.filter(|(known, _)| Arc::ptr_eq(known, action) || known == action).and_then(|(_, revision)| revision))
     }
 
@@ -338,7 +271,8 @@ impl Catalog {
     }
 
     pub async fn config(&self, pack: &str) -> Result<Option<Arc<Config>>, StoreError> {
-        let cached = self.caches.configs.get(pack, async { Ok(Some(self.one("pack", pack).await?)) }).await?.flatten();
+        let cached =
+            self.caches.content().configs.get(pack, async { Ok(Some(self.one("pack", pack).await?)) }).await?.flatten();
         let may_be_stale = self.events_lost_at.lock().is_some_and(|lost| lost.elapsed() < UNCACHED_AFTER_LOSS);
         // A run with former settings could change the wrong hosts.
         if may_be_stale && (cached.is_some() || self.config_schema(pack).await?.is_some()) {
@@ -348,7 +282,8 @@ impl Catalog {
     }
 
     pub async fn config_schema(&self, pack: &str) -> Result<Option<Arc<ConfigSchema>>, StoreError> {
-        let found = self.caches.config_schemas.get(pack, async { Ok(Some(self.one("pack", pack).await?)) }).await?;
+        let found =
+            self.caches.content().config_schemas.get(pack, async { Ok(Some(self.one("pack", pack).await?)) }).await?;
         Ok(found.flatten())
     }
 
@@ -357,7 +292,7 @@ impl Catalog {
             let all = self.store.find_all::<FormerSecrets>(&Query::all()).await?;
             Ok(Some(Arc::new(all.into_iter().map(|found| (found.id, Arc::new(found.doc))).collect())))
         };
-        Ok(self.caches.former_secrets.get("", load).await?.and_then(|all| all.get(&id).cloned()))
+        Ok(self.caches.content().former_secrets.get("", load).await?.and_then(|all| all.get(&id).cloned()))
     }
 
     pub async fn snapshot(&self, id: Id) -> Result<Option<Arc<ResourceSnapshot>>, StoreError> {
@@ -393,7 +328,9 @@ impl Catalog {
         let mut known = self.change_counts.lock();
         for collection in model::COLLECTIONS {
             let name = collection.name;
-            let count = self.store.change_count(collection).filter(|_| KEPT_WHILE_UNCHANGED.contains(&name));
+            // Other entries are cheap to read again, and dropping them frees memory.
+            let count =
+                self.store.change_count(collection).filter(|_| version::RULES.iter().any(|kept| kept.name == name));
             if count.is_none_or(|count| known.insert(name, count) != Some(count)) {
                 self.caches.forget(name);
             }

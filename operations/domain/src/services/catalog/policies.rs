@@ -12,12 +12,12 @@ impl Catalog {
     /// its pack dropped it.
     pub async fn policies_of(&self, action: &str) -> Result<Arc<Vec<Arc<Policy>>>, StoreError> {
         let load = async { Ok(Some(Arc::new(Box::pin(self.read_policies(action)).await?))) };
-        Ok(self.caches.policies.get(action, load).await?.unwrap_or_default())
+        Ok(self.caches.content().policies.get(action, load).await?.unwrap_or_default())
     }
 
     async fn read_policies(&self, action: &str) -> Result<Vec<Arc<Policy>>, StoreError> {
         let by_name = self.several(Query::all().order(Order::Asc("name")));
-        let all = self.caches.all_policies.get("", by_name).await?.unwrap_or_default();
+        let all = self.caches.content().all_policies.get("", by_name).await?.unwrap_or_default();
         let mut found = Vec::from_iter(all.iter().filter(|policy| policy.covers(action)).cloned());
         // Read last, because the commit that removes policies may come in between.
         if let Some(dropped) = self.one::<DroppedAction>("ref", action).await?
