@@ -8,6 +8,7 @@ use auth::rbac::{roles_with_teams, stored_teams};
 use auth::{Grants, Permission, Target, TtlCache};
 use domain::access::rights::UserRights;
 use domain::{DomainError, Rbac};
+use model::access::rbac::GrantOrigin;
 use model::{Principal, RbacSwitch, Resource, Team, Teams};
 use store::{Store, StoreError, StoreExt};
 
@@ -168,7 +169,7 @@ impl Access {
 /// Returns `true` if nothing but shares would permit stopping the execution. These cover only the user's own.
 fn stops_only_by_share(grants: &Grants, execution: &model::Execution) -> bool {
     let (shared, others): (Vec<&str>, Vec<&str>) =
-        execution.governing_actions().partition(|action| grants.has_only_by_share(action));
+        execution.governing_actions().partition(|action| grants.origin(action) == Some(GrantOrigin::Share));
     !shared.is_empty() && !grants.can_on(Permission::ExecutionStop, &Target::any_action(others))
 }
 
@@ -183,8 +184,8 @@ impl UserRights for Access {
         Ok(())
     }
 
-    async fn has_only_by_share(&self, principal: Principal<'_>, action: &str) -> Result<bool, DomainError> {
-        Ok(self.grants_of(principal).await?.has_only_by_share(action))
+    async fn origin(&self, principal: Principal<'_>, action: &str) -> Result<Option<GrantOrigin>, DomainError> {
+        Ok(self.grants_of(principal).await?.origin(action))
     }
 
     fn refresh(&self) {
@@ -231,14 +232,6 @@ impl UserRights for Access {
 
     async fn can_use_pool(&self, principal: Principal<'_>, pool: &model::PoolName) -> Result<bool, DomainError> {
         Ok(self.grants_of(principal).await?.can_on(Permission::PoolUse, &Target::plain(pool.uid())))
-    }
-
-    async fn has_only_as_harmless(&self, principal: Principal<'_>, action: &str) -> Result<bool, DomainError> {
-        Ok(self.grants_of(principal).await?.has_only_as_harmless(action))
-    }
-
-    async fn has_only_as_shared(&self, principal: Principal<'_>, action: &str) -> Result<bool, DomainError> {
-        Ok(self.grants_of(principal).await?.has_only_as_shared(action))
     }
 
     async fn teams(&self) -> Result<Arc<Teams>, DomainError> {

@@ -118,6 +118,25 @@ impl RbacSwitch {
 
 resource!(RbacSwitch: "rbac_switches", |_switch| {}, []);
 
+/// The reason why someone may run an action. All but a role restrict what else they may do with it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum GrantOrigin {
+    /// A role, or the membership of the team that has the action.
+    Role,
+    /// The action is shared with the user.
+    Share,
+    /// Their team uses the action, or has been offered it.
+    Lent,
+    /// Every team may run the action.
+    Harmless,
+}
+
+impl GrantOrigin {
+    pub fn is_restricted(self) -> bool {
+        self != Self::Role
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,6 +6,7 @@ use auth::{Permission, Target};
 use domain::executions::record::results::store_result;
 use domain::executions::{self, Change, Control, ControlOutcome};
 use http::StatusCode;
+use model::access::rbac::GrantOrigin;
 use model::{Execution, Status, Versioned};
 use store::Query as Find;
 
@@ -83,7 +84,9 @@ impl Handler for UpdateExecution {
             // Otherwise, permission to run a workflow would allow forging the outcome of its checks.
             ctx.require(Permission::ActionExecute, Target::action(&execution.action))?;
         }
-        if (!only_steers || result.is_some()) && ctx.identity.grants.has_only_as_shared(&execution.action) {
+        if (!only_steers || result.is_some())
+            && ctx.identity.grants.origin(&execution.action).is_some_and(GrantOrigin::is_restricted)
+        {
             return Err(ApiError::forbidden(
                 "You can cancel this execution, but not set its outcome: its action isn't your own or your team's.",
             ));

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::access::rbac::GrantOrigin;
 use model::{NamePattern, PermissionGrant, Role};
 
 use super::permissions::{Permission, ResourceKind};
@@ -120,7 +121,7 @@ impl Grants {
         }
         grants.share_count = shares.len();
         for (action, role) in shares {
-            if !grants.can_on(Permission::ActionExecute, &Target::action(action)) || grants.has_only_as_shared(action) {
+            if grants.origin(action) != Some(GrantOrigin::Role) {
                 grants.only_by_share.insert(action.to_owned());
             }
             role.grants.iter().for_each(|grant| grants.add(grant));
@@ -200,27 +201,22 @@ impl Grants {
         self.is_admin() || self.roles.len() > self.share_count
     }
 
-    /// Returns `true` if an action was [shared](super::shares) with the user, and no other role gives more.
-    pub fn has_only_by_share(&self, action: &str) -> bool {
-        self.only_by_share.contains(action)
-    }
-
-    /// Returns `true` if the user may run an action only because it is harmless, used by or offered to a team, or shared
-    /// with the user.
-    pub fn has_only_as_shared(&self, action: &str) -> bool {
-        if self.has_only_by_share(action) {
-            return true;
+    /// Returns the reason why the user may run an action; `None` if the user may not.
+    pub fn origin(&self, action: &str) -> Option<GrantOrigin> {
+        if self.only_by_share.contains(action) {
+            return Some(GrantOrigin::Share);
         }
         let target = Target::action(action);
-        self.of_teams.has_on(Permission::ActionExecute, &target)
-            && !self.of_teams.has_on(Permission::ExecutionStop, &target)
-            && !self.is_admin()
-            && !self.is_named(Permission::ActionExecute, &target)
-    }
-
-    /// Like [`has_only_as_shared`](Self::has_only_as_shared), for the actions of `core` that every team may run.
-    pub fn has_only_as_harmless(&self, action: &str) -> bool {
-        HARMLESS_ACTIONS.contains(&action) && self.has_only_as_shared(action)
+        if self.is_admin() || self.is_named(Permission::ActionExecute, &target) {
+            return Some(GrantOrigin::Role);
+        }
+        self.of_teams.has_on(Permission::ActionExecute, &target).then(|| {
+            match self.of_teams.has_on(Permission::ExecutionStop, &target) {
+                true => GrantOrigin::Role,
+                false if HARMLESS_ACTIONS.contains(&action) => GrantOrigin::Harmless,
+                false => GrantOrigin::Lent,
+            }
+        })
     }
 
     fn can_globally(&self, permission: Permission) -> bool {

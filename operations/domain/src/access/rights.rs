@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use model::access::rbac::GrantOrigin;
 use model::{OwnedPrincipal, PoolName, Principal, Teams};
 
 use crate::{Denial, Result, Services};
@@ -68,20 +69,9 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
     /// Returns `true` if the principal may view the key of the system scope with this uid.
     async fn can_view_key(&self, principal: Principal<'_>, uid: &str) -> Result<bool>;
 
-    /// Returns `true` if the principal may run the action only because every team may.
-    async fn has_only_as_harmless(&self, _principal: Principal<'_>, _action: &str) -> Result<bool> {
-        Ok(false)
-    }
-
-    /// Returns `true` if the principal may run the action only because it was shared with them.
-    async fn has_only_by_share(&self, _principal: Principal<'_>, _action: &str) -> Result<bool> {
-        Ok(false)
-    }
-
-    /// Returns `true` if the principal may run the action only because it is harmless, used by or offered to a team, or
-    /// shared with them.
-    async fn has_only_as_shared(&self, _principal: Principal<'_>, _action: &str) -> Result<bool> {
-        Ok(false)
+    /// Returns the reason why the principal may run the action; `None` if they may not.
+    async fn origin(&self, principal: Principal<'_>, action: &str) -> Result<Option<GrantOrigin>> {
+        Ok(self.can_execute(principal, action).await?.then_some(GrantOrigin::Role))
     }
 
     /// Drops what it has cached.

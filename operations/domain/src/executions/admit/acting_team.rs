@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use model::access::rbac::GrantOrigin;
 use model::runner::Place;
 use model::{Execution, Object, OwnedPrincipal, Principal, Team};
 use serde_json::Value;
@@ -46,7 +47,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
         let (principal, action) = (writer.as_principal(), request.action.clone());
         let is_restricted = match team {
             Some(team) => principal != team.principal() && !rights.can_modify(principal, &action).await?,
-            None => rights.has_only_by_share(principal, &action).await?,
+            None => rights.origin(principal, &action).await? == Some(GrantOrigin::Share),
         };
         if let Some(parameter) = reserved_parameter(plan, &request.parameters, &request.unchanged).map(str::to_owned) {
             // The runners of approvals, inquiries and waits run no code, and their parameters are the action's input.
@@ -56,7 +57,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
                     return Err(Denial::TeamParameter { team: team.name.clone(), action, parameter }.into());
                 }
                 None if is_restricted => return Err(Denial::SharedParameter { action, parameter }.into()),
-                None if starts_process && rights.has_only_as_harmless(principal, &action).await? => {
+                None if starts_process && rights.origin(principal, &action).await? == Some(GrantOrigin::Harmless) => {
                     return Err(Denial::RunnerParameter { action, parameter }.into());
                 }
                 _ => {}

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::access::rbac::GrantOrigin;
 use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
 use model::execution::{Continuation, UntrustedText};
 use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _, Status};
@@ -144,7 +145,7 @@ impl Rerun<'_> {
 async fn borrows_by_share(services: &Services, user: &str, original: &Execution) -> Result<bool> {
     let is_own = original.user() == Some(user) && original.parent.is_none() && original.cause.is_none();
     let Some(rights) = services.rbac.rights().filter(|_| !is_own) else { return Ok(false) };
-    rights.has_only_by_share(Principal::parse(user), &original.action).await
+    Ok(rights.origin(Principal::parse(user), &original.action).await? == Some(GrantOrigin::Share))
 }
 
 /// Fails if a re-run would reuse the secrets that the original's requester has supplied.

@@ -2,6 +2,7 @@
 //! start it, cancel it and re-run it as a whole. Anything else could get around the approvals, pauses and cleanup with
 //! which the team guards it.
 
+use model::access::rbac::GrantOrigin;
 use model::{Execution, Principal};
 
 use crate::executions::record::ancestors::ancestors;
@@ -64,7 +65,7 @@ async fn require_insider(services: &Services, user: &str, run: Option<&TeamRun>)
     let (Some(rights), Some(TeamRun { team, action, .. })) = (services.rbac.rights(), run) else { return Ok(()) };
     let user = Principal::parse(user);
     // An offer may have been withdrawn since the execution began.
-    if !rights.can_execute(user, action).await? || rights.has_only_as_shared(user, action).await? {
+    if rights.origin(user, action).await? != Some(GrantOrigin::Role) {
         return Err(Denial::TeamSteering { team: team.clone(), action: action.clone() }.into());
     }
     Ok(())

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::Queue;
+use model::access::rbac::GrantOrigin;
 use model::execution::wait::{KeptSignal, Signal, signal_address};
 use model::resource::stored_json;
 use model::{Execution, Id, Object, OwnedPrincipal, Resource, Timestamp, Versioned};
@@ -121,13 +122,13 @@ async fn require_senders(services: &Services, senders: &[OwnedPrincipal], execut
         let sender = sender.as_principal();
         if let Some(nested) = of_team
             && rights.can_execute(sender, nested).await?
-            && !rights.has_only_as_shared(sender, nested).await?
+            && !rights.origin(sender, nested).await?.is_some_and(GrantOrigin::is_restricted)
         {
             continue;
         }
         require_execute(services, sender, action).await?;
         // Other teams run a shared action too.
-        if !is_own && rights.has_only_as_shared(sender, action).await? {
+        if !is_own && rights.origin(sender, action).await?.is_some_and(GrantOrigin::is_restricted) {
             return Err(Denial::Signal { user: sender.to_string() }.into());
         }
     }
