@@ -21,6 +21,7 @@ pub(crate) mod nested;
 mod operands;
 mod paths;
 pub(crate) mod placeholders;
+mod reads;
 pub(crate) mod syntax_errors;
 mod tokens;
 mod tree;
@@ -37,6 +38,7 @@ use syntax_errors::Source;
 pub use engine::is_template;
 pub use inspection::{TemplateNames, template_names};
 pub use nested::render_nested;
+pub use reads::{may_read, may_read_member, member_paths};
 
 /// Variables and datastore that templates can read.
 #[derive(Debug, Clone)]

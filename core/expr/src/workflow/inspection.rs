@@ -118,6 +118,13 @@ fn text_variables(text: &str, found: &mut Vec<Variable>) {
     }
 }
 
+/// Returns `true` if an expression in a text calls a function.
+pub fn calls(text: &str, function: &str) -> bool {
+    let in_yaql =
+        |piece: &&str| piece.split(|c: char| c.is_whitespace()).collect::<String>().contains(&format!("{function}("));
+    text::yaql_pieces(text).iter().any(in_yaql) || crate::may_read(text, function)
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;

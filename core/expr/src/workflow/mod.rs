@@ -19,7 +19,7 @@ use serde_json::Value;
 
 pub use crate::error::EvalError;
 pub use crate::variables::Variables;
-pub use inspection::{InvalidExpression, Variable, each_text, function_names, validate, variables};
+pub use inspection::{InvalidExpression, Variable, calls, each_text, function_names, validate, variables};
 pub use model::execution::{TemplateFragment, UntrustedData};
 pub use scope::{CurrentTask, Dialect, NoTasks, Scope, Tasks};
 pub use text::{Language, is_expression};

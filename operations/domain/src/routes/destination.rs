@@ -43,7 +43,7 @@ async fn render(services: &Services, route: &Route) -> Result<ResolvedRoute> {
         require_execute(services, Principal::Team(team), CHAT_ACTION).await?;
     }
     let templates = route.templates();
-    let is_read = |name: &str| has_text(&templates, &|text| text.contains("config_context") && text.contains(name));
+    let is_read = |name: &str| has_text(&templates, &|text| expr::may_read_member(text, "config_context", name));
     let (mut config, mut secrets) = selected_config(services, &route.pack, &is_read).await?;
     config.retain(|_, value| !value.is_null());
     let references = references_in([&templates])?;
@@ -154,9 +154,11 @@ impl Renderer<'_, '_> {
         let text = if reference::occurs_in(template) {
             self.external.expand(template).map(Option::unwrap_or_default).map_err(|error| error.to_string())
         } else {
-            expr::render_text(template, self.context).map_err(|error| match template.contains("config_context") {
-                true => format!("{error}. If a setting is missing, run \"st2 pack config {}\".", self.pack),
-                false => error.to_string(),
+            expr::render_text(template, self.context).map_err(|error| {
+                match expr::may_read(template, "config_context") {
+                    true => format!("{error}. If a setting is missing, run \"st2 pack config {}\".", self.pack),
+                    false => error.to_string(),
+                }
             })
         };
         let text = text.map_err(|error| format!("The route's \"{field}\" can't be rendered: {error}"))?;

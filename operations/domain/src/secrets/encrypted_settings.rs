@@ -3,7 +3,6 @@
 //! The plaintext is the JSON `["setting", PACK, VALUE]`, so a configuration decrypts neither another pack's settings nor the
 //! datastore's secrets.
 
-use expr::params::has_template;
 use model::schema::MASK;
 use model::{Object, has_text};
 use serde_json::{Value, json};
@@ -42,7 +41,7 @@ pub fn encrypt(crypto: &Crypto, pack: &str, value: &mut Value, masked: &Value) -
             .try_for_each(|(at, item)| encrypt(crypto, pack, item, if is_secret { masked } else { &masked[at] })),
         Value::Null | Value::Bool(_) => Ok(()),
         Value::String(_) | Value::Number(_) => {
-            let reads_key = has_template(value) && has_text(value, &|text| text.contains("st2kv"));
+            let reads_key = has_text(value, &|text| expr::may_read(text, "st2kv"));
             if is_secret && *value != "" && !reads_key && !has_reference(value) && !occurs_in(value) {
                 *value = seal(crypto, &json!([PURPOSE, pack, value]).to_string())?;
             }

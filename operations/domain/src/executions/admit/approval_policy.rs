@@ -178,7 +178,7 @@ async fn shown_parameters(
 fn preview(default: &Value, unavailable: &[&str], context: &expr::Context<'_>) -> Value {
     let below = |value| preview(value, unavailable, context);
     match default {
-        Value::String(text) if !unavailable.iter().any(|name| text.contains(name)) => {
+        Value::String(text) if !unavailable.iter().any(|name| expr::may_read(text, name)) => {
             expr::render_text(text, context).map_or_else(|_| default.clone(), Value::from)
         }
         Value::Array(items) => items.iter().map(below).collect(),

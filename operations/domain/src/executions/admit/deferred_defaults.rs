@@ -2,12 +2,11 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use expr::params::{has_template, reads_variable};
 use model::execution::UntrustedText;
 use model::{Object, has_text};
-use regex::Regex;
 use secret_source::reference;
 use serde_json::Value;
 
@@ -15,13 +14,6 @@ use crate::rendering::pack_config::keys_with_references;
 use crate::secrets::external_secrets::values::{References, has_reference, references_in};
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result, Services};
-
-/// A use of the configuration. The group has the key, if that is constant.
-#[expect(clippy::expect_used, reason = "a constant pattern")]
-static CONFIG_ACCESS: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"config_context(?:(?:\[|\.get\() *['"]([^'"]+)['"] *[\]),]|\.\w+\(|\.(\w+))?"#)
-        .expect("a constant pattern")
-});
 
 /// The defaults that contain a reference, read a key of the configuration that has one, or read another such default.
 #[derive(Debug, Default)]
@@ -135,10 +127,7 @@ fn asks_for_default(given: &Value, schema: &Value) -> bool {
 
 /// Returns `true` if a default may read a key of the configuration.
 fn reads_config(default: &Value, key: &str) -> bool {
-    has_text(default, &|text| {
-        let mut keys = CONFIG_ACCESS.captures_iter(text).map(|access| access.get(1).or_else(|| access.get(2)));
-        keys.any(|read| read.is_none_or(|read| read.as_str() == key))
-    })
+    has_text(default, &|text| expr::may_read_member(text, "config_context", key))
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ pub(super) struct PoolTemplate<'a> {
 impl PoolTemplate<'_> {
     pub async fn render(self, services: &Services, mut vars: JsonMap) -> Result<PoolName> {
         let Self { text, pack, user, requires_keys, authors } = self;
-        if text.contains("config_context") {
+        if expr::may_read(text, "config_context") {
             let config = limited_config_context(services, pack, user, authors).await?;
             vars.insert("config_context".to_owned(), config.into());
         }

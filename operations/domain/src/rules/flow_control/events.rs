@@ -82,7 +82,7 @@ impl EventReader<'_> {
 
     /// Returns `false` if the earlier events needn't be read from the store.
     fn wants_events(&self) -> bool {
-        self.rule.action.parameters.values().any(|value| has_text(value, &|text| text.contains("events")))
+        self.rule.action.parameters.values().any(|value| has_text(value, &|text| expr::may_read(text, "events")))
     }
 
     fn placeholder(&self, event: EventRef) -> StoredInstance {

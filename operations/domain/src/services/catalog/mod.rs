@@ -15,8 +15,8 @@ use bus::{Bus, Event, SubscriptionItem, Topic};
 use model::resource::to_object;
 use model::schema::effective_parameters;
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, FormerSecrets, Id, Object, Pack, PackBehavior, PackDeployment, Policy,
-    Pool, PoolName, Resource, ResourceSnapshot, Route, Rule, RunnerType, Trigger, TriggerType, WebhookSettings,
+    Action, ActionAlias, Config, ConfigSchema, FormerSecrets, Id, Object, Pack, PackBehavior, PackDeployment, Pool,
+    PoolName, Resource, ResourceSnapshot, Route, Rule, RunnerType, Trigger, TriggerType, WebhookSettings,
     WorkflowLanguage, has_text,
 };
 use parking_lot::Mutex;
@@ -80,7 +80,7 @@ impl Plan {
 
 /// Returns `true` if a text in `value` may refer to `config_context`.
 pub fn mentions_config(value: &Value) -> bool {
-    has_text(value, &|text| text.contains("config_context"))
+    has_text(value, &|text| expr::may_read(text, "config_context"))
 }
 
 /// Returns the revision whose resources the store has. New work runs its files, whichever ones are active on a node.

@@ -127,5 +127,5 @@ impl Conductor {
 
 /// Any other delay is evaluated once, before the first attempt, as in Orquesta.
 fn reads_result(delay: &Value) -> bool {
-    delay.as_str().is_some_and(|text| text.contains("result("))
+    delay.as_str().is_some_and(|text| expr::workflow::calls(text, "result"))
 }
