@@ -13,20 +13,18 @@ use api::Endpoint;
 use api::rbac::{Applied, ApplyRbacDefinitions};
 use api_client::IntoRequest;
 use auth::rbac::{Definitions, apply, stored_teams};
-use domain::executions::wait::affected::team_warnings;
+use domain::executions::start::affected::team_warnings;
 use model::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Clock, Id, SystemClock};
 use store::{Store, StoreError, StoreExt};
 
 use crate::api_client::ApiClient;
 use crate::args::RbacCommand;
 use crate::command::print;
-use crate::config;
 use crate::data_dir::DataDir;
 use crate::host::LocalAccess;
 use crate::host::stackstorm_dir::{Directory, ignored_changes};
-use crate::rbac_warnings;
-use crate::servers;
 use crate::startup::StartupStatus;
+use crate::{config, rbac_warnings, servers};
 
 /// Lifetime of the token signed with the data directory's secret.
 const TOKEN_TTL: Duration = Duration::from_secs(60);

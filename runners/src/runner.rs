@@ -7,7 +7,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use domain::access::acting;
 use domain::access::token_permissions::TokenLimits;
-use domain::executions::admit::draft;
+use domain::executions::record::draft;
 use domain::executions::run::remote_work;
 use domain::secrets::external_secrets::SecretValues;
 use domain::secrets::masking::SecretTexts;
@@ -148,8 +148,8 @@ impl Attempt<'_> {
     }
 
     /// Returns the user whose rights the action has: its team, if it acts as one.
-    pub fn principal(&self) -> String {
-        self.execution.context.team_principal().unwrap_or_else(|| self.user().to_owned())
+    pub fn principal(&self) -> Principal<'_> {
+        self.execution.context.principal().unwrap_or(self.services.system_user())
     }
 
     /// Replaces the record of the processes that the attempt has on other hosts or is about to start, in case its node is lost.
@@ -186,11 +186,11 @@ impl Attempt<'_> {
         let limits = TokenLimits::of_execution(self.services, self.action, self.execution).await?;
         let limits = match self.action.capabilities().place {
             Place::Node | Place::Process => Some(limits),
-            Place::Ssh | Place::Winrm => limits.for_hosts(self.action, self.execution, Principal::parse(&principal)),
+            Place::Ssh | Place::Winrm => limits.for_hosts(self.action, self.execution, principal),
         };
         let Some(limits) = limits.filter(|_| self.execution.user().is_some()) else { return Ok(None) };
         let (now, ttl) = (self.services.now(), self.host.options.api.token_ttl);
-        let token = self.host.tokens.issue(self.execution.id, &principal, limits, now, ttl);
+        let token = self.host.tokens.issue(self.execution.id, &principal.to_string(), limits, now, ttl);
         self.secrets.lock().add(&token);
         Ok(Some(token))
     }

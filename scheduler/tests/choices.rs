@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use domain::access::rights::UserRights;
 use domain::datastore::{self, KeyValueInput};
-use domain::executions::wait::choices::{self, Review};
+use domain::executions::admit::choices::{self, Review};
 use domain::executions::{Outcome, Requester, Rerun, RerunOptions, Task, claim, finish, request};
 use domain::{Parts, Rbac};
 use model::schema::{ChoiceList, ChoiceSource, InvalidChoices, check_parameter_schemas};

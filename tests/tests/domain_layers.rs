@@ -48,3 +48,26 @@ fn folders_use_only_lower_layers() {
         }
     }
 }
+
+#[test]
+fn stages_of_executions_use_only_earlier_ones() {
+    const STAGES: [&str; 10] =
+        ["record", "show", "pools", "basis", "control", "report", "wait", "admit", "start", "run"];
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../operations/domain/src/executions");
+    let exports = std::fs::read_to_string(root.join("mod.rs")).unwrap();
+    for folder in entries(&root).filter(|path| path.is_dir()) {
+        let later = &STAGES[STAGES.iter().position(|name| folder.ends_with(name)).unwrap() + 1..];
+        let mut forbidden = later.to_vec();
+        for export in exports.split("pub use ").filter(|export| later.iter().any(|stage| export.starts_with(stage))) {
+            let names = export.split(';').next().unwrap().rsplit("::").next().unwrap();
+            forbidden.extend(names.split([',', '{', '}']).map(str::trim).filter(|name| !name.is_empty()));
+        }
+        for file in files(folder.clone()) {
+            let source = std::fs::read_to_string(&file).unwrap();
+            let code = String::from_iter(source.lines().filter(|line| !line.trim_start().starts_with("//")));
+            let parent = if file == folder.join("mod.rs") { "super::" } else { "super::super::" };
+            let code = code.replace("crate::executions::", "crate::").replace(parent, "crate::");
+            assert_eq!(used_names(&code).find(|name| forbidden.contains(name)), None, "{}", file.display());
+        }
+    }
+}

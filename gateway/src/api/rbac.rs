@@ -12,7 +12,7 @@ use auth::rbac::apply::{apply_to_version, preview, version};
 use auth::rbac::direct::{is_admin_role, kept_warnings};
 use auth::rbac::permissions::ResourceKind;
 use auth::rbac::{ApplyError, stored_definitions};
-use domain::executions::wait::affected::team_warnings;
+use domain::executions::start::affected::team_warnings;
 use model::{AuditEvent, Id, RoleAssignment, Versioned};
 use serde::Serialize;
 use store::{Condition, Order, Query as Find, StoreExt};

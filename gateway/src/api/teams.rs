@@ -7,7 +7,7 @@ use auth::rbac::apply::set_team;
 use auth::rbac::stored_teams;
 use content::checks::TeamLimits;
 use domain::Feature;
-use domain::executions::wait::affected::team_warnings;
+use domain::executions::start::affected::team_warnings;
 use model::Versioned;
 use store::StoreExt;
 

@@ -4,7 +4,7 @@ use api::workflow_tests::{
     ExportWorkflowTest, ExportedTest, RunWorkflowTests, WorkflowTestReport, WorkflowTestRequest,
 };
 use auth::{Permission, Target};
-use domain::executions::admit::draft;
+use domain::executions::record::draft;
 use model::AuditEvent;
 use rehearsal::InstalledWorkflow;
 use rehearsal::export::export;

@@ -7,7 +7,7 @@
 use auth::{Grants, Permission, ResourceKind, Target};
 use domain::Services;
 use domain::access::acting;
-use domain::executions::admit::authorship::SavedContent;
+use domain::rendering::authorship::SavedContent;
 use domain::triggers::ownership::team_of_inquiry;
 use model::{
     Action, ActionAlias, Execution, OwnedPrincipal, Pack, Policy, Rule, RuleEnforcement, RunnerType, SensorType,

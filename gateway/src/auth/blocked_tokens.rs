@@ -3,8 +3,8 @@
 
 use auth::ResourceKind;
 use domain::Services;
-use domain::executions::admit::blocked_users;
-use domain::executions::record::ancestors::is_in_cleanup;
+use domain::executions::basis::purpose::is_in_cleanup;
+use domain::executions::start::blocked_users;
 use model::Execution;
 use store::StoreExt;
 

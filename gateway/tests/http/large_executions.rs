@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::executions::record::{ancestors, secrets, update};
+use domain::executions::basis::purpose;
+use domain::executions::record::{secrets, update};
 use domain::{Parts, Services};
 use model::{Collection, Execution, Id, RuleEnforcement, Status, TriggerInstance};
 use serde_json::{Value, json};
@@ -183,7 +184,7 @@ async fn large_execution_is_read_again_only_after_a_change() {
             assert_eq!(json!([list[0]["id"], oldest["id"], oldest["status"]]), json!([new, id, status]));
         }
         let task = Execution { parent: Some(id), ..server.store.read::<Execution>(new).await.unwrap().unwrap().doc };
-        assert!(!ancestors::is_in_cleanup(&server.services, &task).await.unwrap());
+        assert!(!purpose::is_in_cleanup(&server.services, &task).await.unwrap());
         reads.swap(0, Ordering::SeqCst)
     };
     assert!(expect("requested").await > 0);

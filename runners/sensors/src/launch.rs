@@ -10,6 +10,7 @@ use std::time::Duration;
 use domain::Services;
 use domain::access::action_token::ActionTokens;
 use domain::access::token_permissions::TokenLimits;
+use domain::rendering::fixed_settings::PackSettings;
 use domain::rendering::pack_config::{config_secrets, fetch_secrets, pack_config_with};
 use domain::secrets::external_secrets::SecretValues;
 use domain::secrets::masking::SecretTexts;
@@ -80,7 +81,9 @@ impl Launcher {
         let pack_directory = pack_directory(services, spec).await?;
         let file = entry_file(spec, &pack_directory)?;
         let external_secrets = fetch_secrets(services, &row.pack).await?;
-        let config = pack_config_with(services, &row.pack, &services.settings.system_user, &external_secrets).await?;
+        let config =
+            pack_config_with(services, PackSettings::current(&row.pack), services.system_user(), &external_secrets)
+                .await?;
         let token = self.token(services, spec);
         let mut secrets = config_secrets(services, &row.pack, &config).await?;
         secrets.add(&token);

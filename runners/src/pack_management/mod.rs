@@ -16,7 +16,7 @@ use content::install::source::index;
 use content::install::{InstallContext, Progress, installer as whole, packs_root, proxies};
 use content::revisions::activation;
 use content::{InstallError, InstallRequest, Kind, RegisterOptions};
-use domain::executions::wait::affected::Removal;
+use domain::executions::start::affected::Removal;
 use model::{Object, OutputType, PythonSettings, Status, texts};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;

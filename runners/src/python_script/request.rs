@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use domain::executions::basis::Basis;
 use domain::rendering::pack_config;
 use serde_json::{Value, json};
 
@@ -27,9 +28,11 @@ pub async fn build(
 ) -> Result<Vec<u8>, AttemptError> {
     let pack = &run.action.pack;
     let file = run.entry_file(pack_directory)?;
-    let fixed = domain::executions::admit::settings::for_start(run.services, run.execution).await?;
-    let user = run.principal();
-    let config = fixed.apply(pack_config::pack_config_with(run.services, pack, &user, run.external_secrets)).await?;
+    let basis = Basis::of(run.services, run.execution).await?;
+    let fixed = basis.settings(run.services).await?;
+    let config =
+        Box::pin(pack_config::pack_config_with(run.services, fixed.of(pack), basis.principal, run.external_secrets))
+            .await?;
     let secrets = pack_config::config_secrets(run.services, pack, &config).await?;
     run.secrets.lock().extend(&secrets);
     let options = &run.host.options.python;

@@ -1,7 +1,7 @@
 //! Beginning of workflows of `action-chain`.
 
 use domain::access::rights;
-use domain::executions::admit::settings;
+use domain::executions::basis::Basis;
 use domain::executions::run::workflow_config::workflow_config;
 use model::{OwnedPrincipal, texts};
 use serde_json::{Value, json};
@@ -65,10 +65,13 @@ async fn begin(
         parameters: std::mem::take(&mut run.parameters.action),
         context: execution.context.to_object(),
         parent: parent.to_object(),
-        config: settings::for_start(run.services, execution)
-            .await?
-            .apply(workflow_config(run.services, execution, authors))
-            .await?,
+        config: Box::pin(workflow_config(
+            run.services,
+            execution,
+            &Basis::of(run.services, execution).await?.settings(run.services).await?,
+            authors,
+        ))
+        .await?,
         has_limited_authors: !authors.is_empty(),
         requires_keys: run.execution.behavior.requires_keys,
         display_published: run.parameters.runner.get("display_published") != Some(&Value::Bool(false)),

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use domain::access::rights;
 use domain::executions;
-use domain::executions::admit::authorship::{self, SavedContent};
+use domain::rendering::authorship::{self, SavedContent};
 use model::OwnedPrincipal;
 
 use super::handoff::HandoffError;

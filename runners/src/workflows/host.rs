@@ -8,9 +8,10 @@ use domain::cluster::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
 use domain::executions::admit::used_settings;
 use domain::executions::control::cancel::cancel_task;
+use domain::executions::control::hold;
 use domain::executions::run::workflow_config::config_for_tasks;
 use domain::executions::show::view;
-use domain::executions::wait::{hold, inquiry, window};
+use domain::executions::wait::{inquiry, window};
 use domain::executions::{self, Outcome};
 use domain::secrets::masking::SecretTexts;
 use domain::services::catalog::Plan;
@@ -20,8 +21,8 @@ use expr::{DecryptError, KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
 use model::execution::{CancelMode, PauseOrigin};
 use model::{
-    Execution, ExecutionContext, GuardOutcome, Id, Json, Object, OwnedPrincipal, Resource as _, Status, Timestamp,
-    Versioned, WorkflowRevisions,
+    Execution, ExecutionContext, GuardOutcome, Id, Json, Object, OwnedPrincipal, Principal, Resource as _, Status,
+    Timestamp, Versioned, WorkflowRevisions,
 };
 use serde_json::{Value, json};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
@@ -66,17 +67,16 @@ impl NodeHost {
     }
 
     /// With RBAC, returns the team or user for whom a workflow reads keys, and its authors whom roles limit.
-    async fn limits(&self, execution: Option<Id>) -> Result<(Option<String>, Vec<OwnedPrincipal>), HostError> {
+    async fn limits(&self, execution: Option<Id>) -> Result<(Option<OwnedPrincipal>, Vec<OwnedPrincipal>), HostError> {
         let has_rbac = self.services.rbac.current_rights().await.map_err(failed)?.is_some();
         let Some(id) = execution.filter(|_| has_rbac) else { return Ok((None, Vec::new())) };
         let Some(execution) = self.execution(id).await? else {
             // Nobody has this name, and so no key is readable.
-            return Ok((Some(String::new()), Vec::new()));
+            return Ok((Some(OwnedPrincipal::User(String::new())), Vec::new()));
         };
         let execution = acting::current(&self.services, &execution).await.map_err(failed)?;
         let authors = rights::limited(&self.services, &execution.authors).await.map_err(failed)?;
-        let user = execution.datastore_user().unwrap_or(&self.services.settings.system_user);
-        Ok((Some(execution.context.team_principal().unwrap_or_else(|| user.to_owned())), authors))
+        Ok((Some(execution.context.key_reader().unwrap_or(self.services.system_user()).into()), authors))
     }
 
     async fn config(&self, execution: &Execution, is_cleanup: bool) -> Result<PackConfig, DomainError> {
@@ -542,7 +542,11 @@ impl WorkflowHost for NodeHost {
         let users = ExecutionContext::from_trusted(st2.clone());
         let execution = execution_id(context);
         let (user, authors) = self.limits(execution).await?;
-        let user = user.as_deref().or(users.datastore_user()).unwrap_or(&self.services.settings.system_user);
+        let user = user
+            .as_ref()
+            .map(OwnedPrincipal::as_principal)
+            .or(users.datastore_user().map(Principal::parse))
+            .unwrap_or(self.services.system_user());
         let (mut answers, mut secrets) = (DatastoreValues::new(), SecretTexts::default());
         for key in keys {
             let reader = DatastoreCaller { user, trusted: false };

@@ -2,9 +2,9 @@
 
 use content::registration::former_actions;
 use domain::access::acting;
-use domain::executions::admit::approved_revision;
-use domain::executions::record::ancestors::is_in_cleanup;
-use domain::executions::{AdmittedExecution, Task, admit};
+use domain::executions::admit::{self, approved_revision};
+use domain::executions::basis::purpose::is_in_cleanup;
+use domain::executions::{AdmittedExecution, Task};
 use domain::{DomainError, Result, Services};
 use model::{Execution, Id, Json, Object};
 use serde_json::Value;
@@ -58,7 +58,7 @@ pub(super) async fn admit_task(
         former_action: action.former,
         settings: order.settings,
     };
-    match admit(services, task.into()).await {
+    match admit::admit(services, task.into()).await {
         Ok(admitted) => Ok(Ok(admitted)),
         Err(DomainError::Forbidden(denial)) => Ok(Err(LaunchOutcome::Refused(denial.to_string()))),
         Err(error @ (DomainError::Invalid(_) | DomainError::InvalidField { .. } | DomainError::NotFound(_))) => {

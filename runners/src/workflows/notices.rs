@@ -4,7 +4,7 @@ use budget::Budget;
 use domain::executions::admit::untrusted::has_untrusted_result;
 use domain::executions::record::unfinished;
 use domain::executions::run::remote_work;
-use domain::executions::show::failure;
+use domain::executions::show::{failure, view};
 use domain::{Result, Services};
 use model::execution::{HiddenFailure, PauseOrigin};
 use model::{Execution, Id, Resource as _, Status, Timestamp};
@@ -29,7 +29,7 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
         Box::pin(remote_work::pass_to_workflow(services, task)).await?;
         // The result of a workflow that has succeeded doesn't name them.
         if task.action_is_workflow && task.status.is_completed() {
-            let hosts = Box::pin(remote_work::shown_hosts(services, task)).await?;
+            let hosts = Box::pin(view::shown_hosts(services, task)).await?;
             notices.extend(message::unconfirmed_hosts(task.id, &hosts, now));
         }
     }

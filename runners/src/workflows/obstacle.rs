@@ -1,5 +1,6 @@
 //! The reason why a task hasn't done its work, for its workflow.
 
+use domain::executions::record::kinds;
 use domain::executions::wait::approval;
 use domain::{DomainError, Services};
 use model::{Execution, Resource as _, Status};
@@ -15,7 +16,7 @@ pub(super) async fn find(services: &Services, task: &Execution) -> Result<Option
     }
     // An imported execution has run without an attempt.
     if task.attempt == 0 && task.log.iter().all(|entry| entry.status != Status::Running) {
-        return Ok(Some(if approval::was_refused(task) { Obstacle::NotApproved } else { Obstacle::NotStarted }));
+        return Ok(Some(if kinds::was_refused(task) { Obstacle::NotApproved } else { Obstacle::NotStarted }));
     }
     let is_item = task.context.task().is_some_and(|link| link.item_id.get().is_some());
     let is_refused = is_item && task.status.is_failed() && has_failed_approval(services, task).await?;

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::workflows::{WorkflowStatus, WorkflowTask};
-use domain::executions::admit::{generations, reapproval, workflow_behind};
+use domain::executions::admit::reapproval;
+use domain::executions::record::ancestors::{generations, workflow_behind};
 use domain::{DomainError, executions};
 use model::execution::context::Field;
 use model::{Execution, Id, Object, Status, Versioned, WorkflowLanguage};

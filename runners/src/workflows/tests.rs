@@ -5,8 +5,9 @@ use std::task::Poll;
 use std::time::Duration;
 
 use api::workflows::{WorkflowFault, WorkflowFaultKind};
+use domain::executions::control::hold;
 use domain::executions::run::workflows::WorkflowService as _;
-use domain::executions::wait::{hold, inquiry};
+use domain::executions::wait::inquiry;
 use domain::executions::{self, Call, Change, Control};
 use domain::{ExecutionObserver, Parts, Rbac, Services, Settings};
 use model::{

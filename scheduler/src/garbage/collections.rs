@@ -7,7 +7,7 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use domain::executions::record::unfinished;
+use domain::executions::run::rule_keys;
 use model::execution::idempotency::IdempotencyRecord;
 use model::execution::wait::KeptSignal;
 use model::route::incident::Incident;
@@ -110,7 +110,7 @@ impl Collector {
             query = query.and(Condition::Absent(FAILED_MESSAGES.field));
         }
         let needed = if collection == TRIGGER_INSTANCES.collection {
-            unfinished::awaited_events(&self.services, than).await?
+            rule_keys::awaited_events(&self.services, than).await?
         } else {
             HashSet::new()
         };

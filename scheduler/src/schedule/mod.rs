@@ -26,9 +26,10 @@ use std::sync::Arc;
 
 use bus::{ContentChanges, Delivery, Queue};
 use coordinator::GrantStream;
-use domain::executions::wait::choices::{self, Review};
+use domain::executions::admit::choices::{self, Review};
+use domain::executions::control::hold;
 use domain::executions::wait::permits::ReconcileReport;
-use domain::executions::wait::{hold, waits};
+use domain::executions::wait::waits;
 use domain::executions::{NextStep, delay, enqueue_for_run, next_step};
 use domain::{DomainError, Services};
 use model::execution::Blocker;

@@ -1,6 +1,6 @@
 //! Executions whose window is closed.
 
-use domain::executions::wait::window;
+use domain::executions::start;
 use model::{Execution, Timestamp};
 
 use super::permit_request::Waiter;
@@ -20,7 +20,7 @@ impl SchedulerState {
     pub(super) fn review_window(&mut self, execution: Stored) {
         let services = self.services.clone();
         self.tasks.spawn(async move {
-            match window::review(&services, &execution).await {
+            match start::review_window(&services, &execution).await {
                 Ok(reviewed) => StepOutcome::Reschedule(reviewed),
                 Err(error) => {
                     tracing::warn!(execution = %execution.id, %error, "can't apply its window; left to recovery");

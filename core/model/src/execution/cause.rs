@@ -56,3 +56,14 @@ impl Execution {
         self.root_key.or_else(|| Some(KeyLink { key: self.cause.as_ref()?.rule_key?, execution: self.id }))
     }
 }
+
+/// The reason for which work runs. Tasks inherit it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Purpose {
+    Main,
+    /// A task of `on_failure` or `finally`, and everything below one.
+    Cleanup,
+    /// It reports a failure, so its own failure must not cause another report.
+    Alert,
+}

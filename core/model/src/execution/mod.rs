@@ -44,7 +44,7 @@ use crate::resource::json::Json;
 use crate::time::Timestamp;
 
 pub use blocker::Blocker;
-pub use cause::{KeyLink, TriggeredBy};
+pub use cause::{KeyLink, Purpose, TriggeredBy};
 pub use claim::{Claim, ExternalWork, RunnerInfo};
 pub use continuation::Continuation;
 pub use control::{CancelMode, HiddenFailure, PauseOrigin, WorkflowRevisions};
@@ -81,6 +81,8 @@ pub struct Execution {
     pub restricted: Option<Box<restricted::RestrictedInput>>,
     /// The user who had a schedule run now. It runs as its rule does, but approvals count that user as a requester.
     pub started_by: Option<String>,
+    /// Set for tasks. Releases before 0.5.0 don't store it.
+    pub purpose: Option<Purpose>,
     pub result: Option<ResultValue>,
     /// Size of the serialised result in bytes.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -243,7 +245,7 @@ impl Execution {
 
     /// Returns `true` for a task of `on_failure` or `finally`.
     pub fn is_cleanup_task(&self) -> bool {
-        self.context.server.orquesta.get().is_some_and(|task| task.cleanup.is_present())
+        self.context.is_cleanup_task()
     }
 
     /// Adds to [`approved_by`](Self::approved_by), up to its limit. Returns `false` if nothing has changed.

@@ -9,7 +9,7 @@ use api::file_schemas::FileKind;
 use auth::{Permission, Target};
 use content::checks;
 use domain::DomainError;
-use domain::executions::admit::authorship::SavedContent;
+use domain::rendering::authorship::SavedContent;
 use domain::secrets::former_secrets;
 use domain::triggers::{self, NewTriggerInstance};
 use model::{Action, Versioned};

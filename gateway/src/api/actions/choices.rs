@@ -2,7 +2,7 @@
 
 use api::actions::{Action, Choices, GetChoices};
 use auth::Permission;
-use domain::executions::wait::choices;
+use domain::executions::admit::choices;
 use model::schema::ChoiceSource;
 
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};

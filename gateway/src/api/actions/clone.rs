@@ -5,7 +5,7 @@ use std::path::Path;
 use api::actions::{ActionCloneInput, CloneAction};
 use auth::{Permission, Target};
 use content::registration::action_shares;
-use domain::executions::admit::authorship::SavedContent;
+use domain::rendering::authorship::SavedContent;
 use model::{Action, Id, RoleAssignment};
 use serde_json::json;
 use store::{Batch, Query as Find, StoreExt};

@@ -1,7 +1,7 @@
 //! Warnings about the rules, policies and aliases that refer to an action by its name.
 
 use content::registration::action_shares;
-use domain::executions::wait::affected::Removal;
+use domain::executions::start::affected::Removal;
 use model::{Action, ActionAlias, Policy, RoleAssignment, Rule};
 use store::{Batch, Condition, StoreExt};
 

@@ -17,7 +17,7 @@ use expr::params::reads_variable;
 use model::execution::UntrustedText;
 use model::execution::context::{Field, ResourceLink};
 use model::resource::to_object;
-use model::{ActionAlias, Execution, ExecutionContext, Id, Object, Versioned, has_text};
+use model::{ActionAlias, Execution, ExecutionContext, Id, Object, Principal, Versioned, has_text};
 use serde_json::{Value, json};
 use store::{Query as Find, StoreExt};
 
@@ -205,7 +205,7 @@ async fn render(
     vars: &Object,
 ) -> Result<(Value, SecretTexts)> {
     let user = key_reader(ctx, alias).await?;
-    let reader = DatastoreCaller { user: &user, trusted: false };
+    let reader = DatastoreCaller { user: Principal::parse(&user), trusted: false };
     let requires_keys = ctx.services().catalog.behavior(&alias.pack).await?.requires_keys;
     let render =
         |context: &expr::Context<'_>| context.requiring_keys(requires_keys, |context| expr::render(template, context));

@@ -6,7 +6,7 @@ use api::executions::{ExecutionDefinition, GetExecutionDefinition};
 use auth::{Permission, Target};
 use content::install::history;
 use content::revisions::{activation, bundle};
-use domain::executions::admit::draft;
+use domain::executions::record::draft;
 use model::{Id, PackDeployment, PackRevision, ResourceSnapshot, Timestamp};
 use store::StoreExt;
 

@@ -5,9 +5,9 @@ use std::collections::hash_map::Entry;
 
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
+use domain::executions::control::pause;
 use domain::executions::pools;
 use domain::executions::record::unfinished;
-use domain::executions::wait::inquiry;
 use model::execution::Blocker;
 use model::{Execution, ExecutionContext, Permit, Policy, Resource, Status, Timestamp};
 use store::{Condition, Order, Query as Find, StoreExt};
@@ -94,7 +94,7 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
             policies.push(policy);
         }
         let mut reason = reason(execution, now);
-        let inquiry = inquiry::find_awaited(ctx.services(), execution).await?;
+        let inquiry = pause::find_awaited(ctx.services(), execution).await?;
         let inquiry = inquiry.or(execution.awaited_approvals.first().copied().filter(|_| is_active(execution)));
         if inquiry.is_some() && execution.pause.is_none() {
             reason = Some(WaitReason::Response);

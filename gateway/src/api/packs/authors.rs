@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use content::Kind;
 use content::checks::runner_names;
-use domain::executions::admit::authorship::{SavedContent, Templates};
+use domain::rendering::authorship::{SavedContent, Templates};
 use model::Object;
 use serde::Deserialize;
 

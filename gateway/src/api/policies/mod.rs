@@ -12,8 +12,8 @@ use api::policies::{
 };
 use auth::{Permission, Target};
 use content::checks;
-use domain::executions::admit::authorship::SavedContent;
 use domain::executions::wait::window;
+use domain::rendering::authorship::SavedContent;
 use http::StatusCode;
 use model::{OwnedPrincipal, Versioned};
 use store::Order;

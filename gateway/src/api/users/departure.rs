@@ -1,9 +1,10 @@
 //! The work that a disabled or removed user leaves behind: requests, rules, approvals and API keys.
 
 use domain::Services;
-use domain::executions::admit::authorship::SavedContent;
-use domain::executions::admit::{approval_policy, blocked_users};
+use domain::executions::admit::approval_policy;
+use domain::executions::start::blocked_users;
 use domain::executions::wait::inquiry;
+use domain::rendering::authorship::SavedContent;
 use model::{ApiKey, AuditEntry, Execution, OwnedPrincipal, Policy, Resource, Rule, Status};
 use store::{Condition, Query as Find};
 

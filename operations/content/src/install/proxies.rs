@@ -2,13 +2,14 @@
 
 use domain::Services;
 use domain::rendering::pack_config::pack_config;
+use model::Principal;
 use reqwest::{ClientBuilder, NoProxy, Proxy};
 use serde_json::Value;
 use tls::{Tls, Trust};
 
 /// Returns the settings as environment variables. Proxies in the node's own environment take precedence.
 pub async fn variables(services: &Services, user: &str) -> Result<Vec<(String, String)>, domain::DomainError> {
-    let config = pack_config(services, "packs", user).await?;
+    let config = pack_config(services, "packs", Principal::parse(user)).await?;
     let text = |name: &str| config.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
     let mut environment = Vec::new();
     let proxied = text("https_proxy").is_some() || text("http_proxy").is_some();

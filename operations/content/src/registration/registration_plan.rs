@@ -3,18 +3,17 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::packs::{ChangedResource, ResourceChanges};
-use domain::executions::wait::affected::Removal;
-use domain::rules::RuleInput;
+use domain::executions::start::affected::Removal;
 use domain::rules::flow_control::impact::{self, RuleChange};
-use domain::{DomainError, Feature, Result, Services, rules};
+use domain::rules::{self, RuleInput};
+use domain::{DomainError, Feature, Result, Services};
 use model::{Action, Config, ConfigSchema, Id, Key, PackResourceKind, Policy, ResourceOrigin, Rule, RuleKey, Trigger};
 use store::{Query, StoreExt};
 
 use super::pack_registration::{PackRegistration, resource_name};
 use super::pack_resource::{PackResource, ResourceKey};
 use super::request::RegisterOptions;
-use super::switches;
-use super::{action_shares, former_actions, renamed_routes, resource_origins};
+use super::{action_shares, former_actions, renamed_routes, resource_origins, switches};
 use crate::kind::Kind;
 use crate::pack_dir::SYSTEM_PACKS;
 

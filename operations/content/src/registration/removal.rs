@@ -2,7 +2,7 @@
 //!
 //! [`before`] and [`after`] belong to the transaction of the registration.
 
-use domain::executions::wait::affected::Removal;
+use domain::executions::start::affected::Removal;
 use domain::{Result, Services};
 use model::{
     Action, ActionAlias, ConfigSchema, Id, PackRemoval, Policy, SensorOutput, SensorType, Trigger, TriggerType,

@@ -1,6 +1,6 @@
 //! Removal of a pack's resources from the store. Its files, its configuration file and its datastore keys stay.
 
-use domain::executions::wait::affected::Removal;
+use domain::executions::start::affected::Removal;
 use domain::secrets::former_secrets;
 use domain::storage::conflict_retries::ConflictRetries;
 use domain::storage::transaction::Transaction;

@@ -83,7 +83,7 @@ impl Review<'_> {
         for resource in resource_origins::unknown(services, pack).await? {
             self.add(resource.kind.as_str(), &resource.reference, [Change::UnknownOrigin]);
         }
-        let config = match pack_config::pack_config(services, pack, &services.settings.system_user).await {
+        let config = match pack_config::pack_config(services, pack, services.system_user()).await {
             Err(error @ DomainError::Store(_)) => return Err(error),
             // It may need the keys of another user.
             config => config.unwrap_or_default(),

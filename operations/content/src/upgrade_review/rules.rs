@@ -43,7 +43,7 @@ impl Review<'_> {
         let saved_by = acting::owner(self.services, rule).map(OwnedPrincipal::from);
         let owners = rights::limited(self.services, saved_by.as_slice()).await?;
         let Some(owner) = owners.first() else { return Ok(()) };
-        let reader = DatastoreCaller { user: &self.services.settings.system_user, trusted: true };
+        let reader = DatastoreCaller { user: self.services.system_user(), trusted: true };
         for key in named_keys(&json!([criteria, parameters])) {
             if matches!(rendering::lookup(self.services, reader, &owners, &key).await?, KeyLookup::Refused(_)) {
                 self.add(

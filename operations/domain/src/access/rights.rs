@@ -198,3 +198,25 @@ pub(crate) async fn require_editor(
     };
     Err(Denial::Edit { user: user.to_string(), permission, action: action.to_owned() }.into())
 }
+
+/// The party whose rights permit a call, a re-run, or the control of an execution.
+#[derive(Debug, Clone)]
+pub enum Requester {
+    /// The user needs `action_execute`.
+    User(String),
+    /// An administrator, who may act in the name of another user, or a command on a node's host.
+    Administrator,
+    /// A route has decided by its own permissions: `pack_install` runs `packs.install`, and a bulk change selects only
+    /// executions that its user may re-run.
+    Route,
+}
+
+impl Requester {
+    /// Returns the user, if roles limit the request.
+    pub(crate) fn user(&self) -> Option<&str> {
+        match self {
+            Self::User(user) => Some(user),
+            Self::Administrator | Self::Route => None,
+        }
+    }
+}

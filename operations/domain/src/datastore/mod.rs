@@ -20,7 +20,7 @@ use crate::{DomainError, Result, Services};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DatastoreCaller<'a> {
     /// The user whose keys `st2kv.user` reads.
-    pub user: &'a str,
+    pub user: Principal<'a>,
     /// Set if an administrator wrote the template, as in a pack's configuration: then no role limits it.
     pub trusted: bool,
 }
@@ -28,14 +28,14 @@ pub struct DatastoreCaller<'a> {
 /// Looks a key up for a template or expression. A missing key is reported as absent to every user, because templates
 /// refer to optional keys. Only the names of a team are refused either way, so that others can't tell which exist.
 pub async fn lookup(services: &Services, reader: DatastoreCaller<'_>, request: &KeyRequest) -> Result<KeyLookup> {
-    let pair = get(services, request.scope, reader.user, &request.name).await?;
+    let pair = get(services, request.scope, &reader.user.to_string(), &request.name).await?;
     if let Some(rights) = services.rbac.rights()
         && request.scope == Scope::System
         && !reader.trusted
         && (pair.is_some() || rights.teams().await?.of_key(&request.name).is_some())
     {
         let uid = KeyValue::uid_of(Scope::System, &request.name);
-        if !rights.can_view_key(Principal::parse(reader.user), &uid).await? {
+        if !rights.can_view_key(reader.user, &uid).await? {
             return Ok(KeyLookup::Refused(format!(
                 "User \"{}\" doesn't have required permission \"key_value_pair_view\" on resource \"{uid}\"",
                 reader.user

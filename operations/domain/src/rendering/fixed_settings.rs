@@ -9,22 +9,27 @@ use serde_json::Value;
 
 use super::pack_config::remove_masked;
 
-tokio::task_local! {
-    static FIXED: FixedSettings;
-}
-
 /// Snapshots of the settings that aren't secret, by pack.
 #[derive(Debug, Clone, Default)]
 pub struct FixedSettings(pub(crate) BTreeMap<String, Arc<ResourceSnapshot>>);
 
 impl FixedSettings {
-    /// Runs `work`, for which these settings replace the stored ones. Other packs keep theirs.
-    pub fn apply<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
-        FIXED.scope(self, Box::pin(work))
+    /// Returns a pack's fixed settings, or else its current ones.
+    pub fn of<'a>(&'a self, pack: &'a str) -> PackSettings<'a> {
+        PackSettings { pack, fixed: self.0.get(pack).map(Arc::as_ref) }
     }
+}
 
-    pub(crate) fn in_effect(pack: &str) -> Option<Arc<ResourceSnapshot>> {
-        FIXED.try_with(|fixed| fixed.0.get(pack).cloned()).ok().flatten()
+/// One version of a pack's settings. Whatever renders them has to say which.
+#[derive(Debug, Clone, Copy)]
+pub struct PackSettings<'a> {
+    pub(super) pack: &'a str,
+    pub(super) fixed: Option<&'a ResourceSnapshot>,
+}
+
+impl<'a> PackSettings<'a> {
+    pub const fn current(pack: &'a str) -> Self {
+        Self { pack, fixed: None }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Rendering of templates, with datastore keys that are fetched as needed.
 
+pub mod authorship;
 pub mod fixed_settings;
 pub mod pack_config;
 pub(crate) mod plain_data;
@@ -48,7 +49,7 @@ pub async fn render_with_keys<R: Send>(
     vars: &dyn Variables,
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<R> {
-    let caller = DatastoreCaller { user, trusted: false };
+    let caller = DatastoreCaller { user: Principal::parse(user), trusted: false };
     render_as(services, caller, vars, render).await.map(|(rendered, _)| rendered)
 }
 
@@ -61,11 +62,11 @@ pub async fn render_as<R: Send>(
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {
     // Templates of rules are rendered for the system user, whatever its roles are.
-    let is_exempt = reader.trusted || reader.user == services.settings.system_user || !services.rbac.is_on();
+    let is_exempt = reader.trusted || reader.user == services.system_user() || !services.rbac.is_on();
     if !is_exempt {
         let limited = |context: &Context<'_>| with_viewed_secrets(context, &render);
         let ((rendered, has_rejected), secrets) = render_in_rounds(services, reader, &[], vars, limited).await?;
-        if !has_rejected || is_limited(services, Principal::parse(reader.user)).await? {
+        if !has_rejected || is_limited(services, reader.user).await? {
             return Ok((rendered, secrets));
         }
     }
@@ -117,15 +118,17 @@ pub async fn lookup(
     if !matches!(answer, KeyLookup::Value { .. }) && !is_absent_system_key {
         return Ok(answer);
     }
-    for author in authors.iter().filter(|author| author.as_principal() != Principal::parse(reader.user)) {
+    for author in authors.iter().filter(|author| author.as_principal() != reader.user) {
         if request.scope == Scope::User {
             let user = reader.user;
             return Ok(KeyLookup::Refused(format!(
                 "Text written by user \"{author}\" may not read keys of user \"{user}\""
             )));
         }
-        let name = author.to_string();
-        let for_author = datastore::lookup(services, DatastoreCaller { user: &name, trusted: false }, request).await?;
+
+        let for_author =
+            datastore::lookup(services, DatastoreCaller { user: author.as_principal(), trusted: false }, request)
+                .await?;
         if matches!(for_author, KeyLookup::Refused(_)) {
             return Ok(for_author);
         }

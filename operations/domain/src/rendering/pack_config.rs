@@ -7,9 +7,10 @@ use model::schema::{MASK, item_schema, property_schemas};
 use model::{Config, FormerSecrets, Object, OwnedPrincipal, PackBehavior, Principal};
 use serde_json::{Value, json};
 
-use super::fixed_settings::{FixedSettings, with_secrets};
+use super::fixed_settings::with_secrets;
 use crate::access::acting::principal_of_pack;
 use crate::datastore::DatastoreCaller;
+use crate::rendering::fixed_settings::PackSettings;
 use crate::secrets::declared::mask_config;
 use crate::secrets::encrypted_settings;
 use crate::secrets::external_secrets::{
@@ -20,13 +21,18 @@ use crate::{DomainError, Result, Services, rendering};
 
 /// Returns a pack's configuration for `user`: values with templates rendered and secrets decrypted, and the schema's
 /// defaults. If a template fails, the result is [`DomainError::Invalid`] with the name of its key.
-pub async fn pack_config(services: &Services, pack: &str, user: &str) -> Result<Object> {
-    pack_config_with(services, pack, user, &fetch_secrets(services, pack).await?).await
+pub async fn pack_config(services: &Services, pack: &str, user: Principal<'_>) -> Result<Object> {
+    pack_config_with(services, PackSettings::current(pack), user, &fetch_secrets(services, pack).await?).await
 }
 
 /// Like [`pack_config`], with the values of the external secrets that it refers to.
-pub async fn pack_config_with(services: &Services, pack: &str, user: &str, secrets: &SecretValues) -> Result<Object> {
-    render_config(Place { services, pack, user, authors: None, secrets, needs_all_secrets: true }).await
+pub async fn pack_config_with(
+    services: &Services,
+    of: PackSettings<'_>,
+    user: Principal<'_>,
+    secrets: &SecretValues,
+) -> Result<Object> {
+    render_config(Place { services, of, user, authors: None, secrets, needs_all_secrets: true }).await
 }
 
 /// Like [`pack_config`] for the system user, with only some settings: a fault in another one has no effect. Also returns
@@ -36,12 +42,18 @@ pub(crate) async fn selected_config(
     pack: &str,
     is_selected: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<(Object, SecretTexts)> {
-    let mut keys = keys_with_references(services, pack).await?;
+    let mut keys = keys_with_references(services, PackSettings::current(pack)).await?;
     keys.retain(|name, _| is_selected(name));
     let secrets =
         &SecretValues::fetch(services, pack, references_in(keys.values())?).await.map_err(FetchError::from)?;
-    let at =
-        Place { services, pack, user: &services.settings.system_user, authors: None, secrets, needs_all_secrets: true };
+    let at = Place {
+        services,
+        of: PackSettings::current(pack),
+        user: services.system_user(),
+        authors: None,
+        secrets,
+        needs_all_secrets: true,
+    };
     let config = render_settings(at, is_selected).await?;
     let mut texts = config_secrets(services, pack, &config).await?;
     texts.extend(&secrets.texts());
@@ -50,16 +62,16 @@ pub(crate) async fn selected_config(
 
 /// Reads the external secrets that a pack's configuration refers to.
 pub async fn fetch_secrets(services: &Services, pack: &str) -> Result<SecretValues, FetchError> {
-    Ok(SecretValues::fetch(services, pack, config_references(services, pack).await?).await?)
+    Ok(SecretValues::fetch(services, pack, config_references(services, PackSettings::current(pack)).await?).await?)
 }
 
-pub(crate) async fn config_references(services: &Services, pack: &str) -> Result<References> {
-    references_in(keys_with_references(services, pack).await?.values())
+pub(crate) async fn config_references(services: &Services, of: PackSettings<'_>) -> Result<References> {
+    references_in(keys_with_references(services, of).await?.values())
 }
 
 /// Returns the keys of a configuration that contain secret references, with their stored values or defaults.
-pub(crate) async fn keys_with_references(services: &Services, pack: &str) -> Result<Object> {
-    let (config, schema) = (stored_config(services, pack).await?, services.catalog.config_schema(pack).await?);
+pub(crate) async fn keys_with_references(services: &Services, of: PackSettings<'_>) -> Result<Object> {
+    let (config, schema) = (stored_config(services, of).await?, services.catalog.config_schema(of.pack).await?);
     let none = Object::new();
     let values = config.as_ref().map_or(&none, |config| &config.values);
     Ok(select_references(values, schema.as_ref().map_or(&none, |schema| &schema.attributes)))
@@ -95,10 +107,15 @@ pub(crate) async fn is_hidden_from(services: &Services, pack: &str, writers: &[P
 }
 
 /// Like [`config_context`] if the authors may read the pack's secrets, and like [`limited_config_context`] otherwise.
-pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[OwnedPrincipal]) -> Result<Object> {
-    match reads_secrets(services, pack, authors).await? {
-        true => config_context(services, pack, user, &SecretValues::default()).await,
-        false => limited_config_context(services, pack, user, authors).await,
+pub async fn config_for(
+    services: &Services,
+    of: PackSettings<'_>,
+    user: Principal<'_>,
+    authors: &[OwnedPrincipal],
+) -> Result<Object> {
+    match reads_secrets(services, of.pack, authors).await? {
+        true => config_context(services, of, user, &SecretValues::default()).await,
+        false => limited_config_context(services, of, user, authors).await,
     }
 }
 
@@ -106,38 +123,43 @@ pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[
 /// and without those from keys that `user` or one of `authors` may not view.
 pub async fn limited_config_context(
     services: &Services,
-    pack: &str,
-    user: &str,
+    of: PackSettings<'_>,
+    user: Principal<'_>,
     authors: &[OwnedPrincipal],
 ) -> Result<Object> {
-    let behavior = services.catalog.behavior(pack).await?;
-    let mut config = Value::Object(without_unset(masked_config(services, pack, user, authors).await?, behavior));
+    let behavior = services.catalog.behavior(of.pack).await?;
+    let mut config = Value::Object(without_unset(masked_config(services, of, user, authors).await?, behavior));
     remove_masked(&mut config);
     Ok(if let Value::Object(config) = config { config } else { Object::new() })
 }
 
 /// Like [`limited_config_context`], with masks in place of the values that it leaves out.
-pub async fn masked_config(services: &Services, pack: &str, user: &str, authors: &[OwnedPrincipal]) -> Result<Object> {
+pub async fn masked_config(
+    services: &Services,
+    of: PackSettings<'_>,
+    user: Principal<'_>,
+    authors: &[OwnedPrincipal],
+) -> Result<Object> {
     let secrets = &SecretValues::default();
-    let at = Place { services, pack, user, authors: Some(authors), secrets, needs_all_secrets: false };
+    let at = Place { services, of, user, authors: Some(authors), secrets, needs_all_secrets: false };
     let config = render_config(at).await?;
-    if services.catalog.config_schema(pack).await?.is_none() && services.catalog.pack(pack).await?.is_none() {
-        // A mounted configuration is stored before its pack, and any of its values may be a secret.
+    if services.catalog.config_schema(of.pack).await?.is_none() && services.catalog.pack(of.pack).await?.is_none() {
+        // A mounted configuration is stored before its of.pack, and any of its values may be a secret.
         return Ok(Object::new());
     }
-    masked(services, pack, &config).await
+    masked(services, of.pack, &config).await
 }
 
 /// Returns the stored settings and the defaults, unrendered and with secrets masked. Returns `None` if nothing says which
 /// are secret, because the pack isn't registered.
-pub(crate) async fn masked_settings(services: &Services, pack: &str) -> Result<Option<Object>> {
-    let mut values = stored_config(services, pack).await?.map(|config| config.values.clone()).unwrap_or_default();
-    match services.catalog.config_schema(pack).await? {
+pub(crate) async fn masked_settings(services: &Services, of: PackSettings<'_>) -> Result<Option<Object>> {
+    let mut values = stored_config(services, of).await?.map(|config| config.values.clone()).unwrap_or_default();
+    match services.catalog.config_schema(of.pack).await? {
         Some(schema) => fill_defaults(&mut values, &schema.attributes),
-        None if services.catalog.pack(pack).await?.is_none() => return Ok(None),
+        None if services.catalog.pack(of.pack).await?.is_none() => return Ok(None),
         None => {}
     }
-    masked(services, pack, &values).await.map(Some)
+    masked(services, of.pack, &values).await.map(Some)
 }
 
 /// Removes the settings that are secret now.
@@ -160,20 +182,20 @@ pub(super) fn remove_masked(value: &mut Value) {
     }
 }
 
-/// Returns the unrendered configuration, with the [`FixedSettings`] that are in effect.
-async fn stored_config(services: &Services, pack: &str) -> Result<Option<Arc<Config>>> {
-    let config = services.catalog.config(pack).await?;
-    let Some(fixed) = FixedSettings::in_effect(pack) else { return Ok(config) };
+/// Returns the unrendered configuration.
+async fn stored_config(services: &Services, of: PackSettings<'_>) -> Result<Option<Arc<Config>>> {
+    let config = services.catalog.config(of.pack).await?;
+    let Some(fixed) = of.fixed else { return Ok(config) };
     let current = config.as_ref().map(|config| config.values.clone()).unwrap_or_default();
-    let hidden = Box::pin(masked(services, pack, &current)).await?.into();
+    let hidden = Box::pin(masked(services, of.pack, &current)).await?.into();
     let mut values = model::resource::to_object(&with_secrets(&fixed.body, &current.clone().into(), &hidden));
     // Defaults aren't templates, so they are added after the rendering.
     let mut defaults = Object::new();
-    if let Some(schema) = services.catalog.config_schema(pack).await? {
+    if let Some(schema) = services.catalog.config_schema(of.pack).await? {
         fill_defaults(&mut defaults, &schema.attributes);
     }
     values.retain(|name, value| current.contains_key(name) || defaults.get(name) != Some(&*value));
-    Ok(Some(Arc::new(Config { id: fixed.id, pack: pack.to_owned(), values })))
+    Ok(Some(Arc::new(Config { id: fixed.id, pack: of.pack.to_owned(), values })))
 }
 
 async fn render_config(at: Place<'_>) -> Result<Object> {
@@ -181,8 +203,8 @@ async fn render_config(at: Place<'_>) -> Result<Object> {
 }
 
 async fn render_settings(at: Place<'_>, is_selected: &(dyn Fn(&str) -> bool + Sync)) -> Result<Object> {
-    let Place { services, pack, .. } = at;
-    let config = stored_config(services, pack).await?;
+    let (services, pack) = (at.services, at.of.pack);
+    let config = stored_config(services, at.of).await?;
     let schema = services.catalog.config_schema(pack).await?;
     let mut attributes = schema.map(|schema| schema.attributes.clone()).unwrap_or_default();
     let mut values = config.map(|config| config.values.clone()).unwrap_or_default();
@@ -223,7 +245,7 @@ fn insert_into_members(
 /// Returns `false` if the value lacks a secret.
 fn insert_secrets(at: &Place<'_>, path: &str, stored: &Value, rendered: &mut Value, schema: &Value) -> Result<bool> {
     let failed = |problem: &str| {
-        DomainError::Invalid(format!("Key \"{path}\" in the configuration of pack \"{}\" {problem}.", at.pack))
+        DomainError::Invalid(format!("Key \"{path}\" in the configuration of pack \"{}\" {problem}.", at.of.pack))
     };
     match (stored, rendered) {
         (Value::Object(stored), Value::Object(rendered)) => {
@@ -257,11 +279,16 @@ fn insert_secrets(at: &Place<'_>, path: &str, stored: &Value, rendered: &mut Val
 /// Returns the `config_context` for templates of parameters. It lacks the values that refer to other external secrets
 /// than `secrets`. If a key of the configuration is invalid, it is empty, as in StackStorm. With `secrets`, or if the pack
 /// requires keys, that is an error instead: a template's fallback must not take the place of a configured value.
-pub async fn config_context(services: &Services, pack: &str, user: &str, secrets: &SecretValues) -> Result<Object> {
-    let behavior = services.catalog.behavior(pack).await?;
-    match render_config(Place { services, pack, user, authors: None, secrets, needs_all_secrets: false }).await {
+pub async fn config_context(
+    services: &Services,
+    of: PackSettings<'_>,
+    user: Principal<'_>,
+    secrets: &SecretValues,
+) -> Result<Object> {
+    let behavior = services.catalog.behavior(of.pack).await?;
+    match render_config(Place { services, of, user, authors: None, secrets, needs_all_secrets: false }).await {
         Err(DomainError::Invalid(reason)) if secrets.is_empty() && !behavior.requires_keys => {
-            tracing::warn!(pack, reason, "the pack's configuration is unavailable to templates");
+            tracing::warn!(pack = of.pack, reason, "the pack's configuration is unavailable to templates");
             Ok(Object::new())
         }
         config => Ok(without_unset(config?, behavior)),
@@ -291,8 +318,8 @@ async fn masked(services: &Services, pack: &str, values: &Object) -> Result<Obje
 
 struct Place<'a> {
     services: &'a Services,
-    pack: &'a str,
-    user: &'a str,
+    of: PackSettings<'a>,
+    user: Principal<'a>,
     /// Set if roles limit what the configuration's templates may read.
     authors: Option<&'a [OwnedPrincipal]>,
     secrets: &'a SecretValues,
@@ -321,7 +348,7 @@ fn render<'a>(at: &'a Place<'a>, path: String, value: Value, schema: Value) -> B
                 Ok(Value::Array(rendered))
             }
             Value::String(text) if text.contains("{{") || text.contains("{%") => leaf(at, &path, &text, &schema).await,
-            other => encrypted_settings::decrypt(at.services, at.pack, &path, other),
+            other => encrypted_settings::decrypt(at.services, at.of.pack, &path, other),
         }
     })
 }
@@ -331,13 +358,13 @@ async fn leaf(at: &Place<'_>, path: &str, template: &str, schema: &Value) -> Res
         DomainError::Invalid(format!(
             "Failed to render dynamic configuration value for key \"{path}\" with value \"{template}\" for pack \
              \"{}\" config: {reason}",
-            at.pack
+            at.of.pack
         ))
     };
     let vars = Object::new();
-    let team = principal_of_pack(at.services, at.pack).await?;
+    let team = principal_of_pack(at.services, at.of.pack).await?;
     let reader = DatastoreCaller { user: at.user, trusted: at.authors.is_none() };
-    let requires_keys = at.services.catalog.behavior(at.pack).await?.requires_keys;
+    let requires_keys = at.services.catalog.behavior(at.of.pack).await?.requires_keys;
     let render = |context: &expr::Context<'_>| {
         context.requiring_keys(requires_keys, |context| expr::render_text(template, context))
     };
@@ -346,8 +373,8 @@ async fn leaf(at: &Place<'_>, path: &str, template: &str, schema: &Value) -> Res
         let (rendered, _) = rendering::render_limited(at.services, reader, &authors, &vars, render).await?;
         return Ok(rendered.map_or(MASK.into(), |text| if text.is_empty() { Value::Null } else { text.into() }));
     }
-    let team = team.map(String::from);
-    let reader = team.as_deref().map_or(reader, |user| DatastoreCaller { user, trusted: false });
+
+    let reader = team.as_ref().map_or(reader, |team| DatastoreCaller { user: team.as_principal(), trusted: false });
     let is_secret = schema.get("secret") == Some(&Value::Bool(true));
     // The context decrypts for a team only what it has read from that team's keys.
     let render_value = |context: &expr::Context<'_>| match render(context).map_err(|error| error.to_string())? {

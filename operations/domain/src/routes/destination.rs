@@ -49,9 +49,9 @@ async fn render(services: &Services, route: &Route) -> Result<ResolvedRoute> {
     let references = references_in([&templates])?;
     let external = SecretValues::fetch(services, &route.pack, references).await.map_err(FetchError::from)?;
     let vars = Object::from_iter([("config_context".to_owned(), Value::Object(config))]);
-    let principal = team.as_deref().map(|team| Principal::Team(team).to_string());
+
     let reader = DatastoreCaller {
-        user: principal.as_deref().unwrap_or(&services.settings.system_user),
+        user: team.as_deref().map_or(services.system_user(), Principal::Team),
         trusted: team.is_none(),
     };
     let (rendered, decrypted) = render_as(services, reader, &vars, |context| {

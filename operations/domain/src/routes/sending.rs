@@ -47,12 +47,12 @@ fn require_enabled(route: &Route) -> Result<()> {
 /// Fails unless everyone who has chosen the route may use it. That takes the right to run an action with the same ref.
 async fn require_senders(services: &Services, execution: &Execution, route: &str) -> Result<()> {
     let Some(rights) = services.rbac.rights() else { return Ok(()) };
-    let actor = match execution.context.team_principal() {
-        Some(team) => Some(team),
-        None => rule_owner(services, execution).await?,
+    let actor = match execution.context.acting_team() {
+        Some(team) => Some(team.into()),
+        None => rule_owner(services, execution).await?.map(OwnedPrincipal::from),
     };
     let mut senders = execution.admitted_for.clone();
-    senders.extend(actor.map(OwnedPrincipal::from));
+    senders.extend(actor);
     for sender in senders {
         if !rights.can_execute(sender.as_principal(), route).await? {
             return Err(DomainError::Invalid(format!(

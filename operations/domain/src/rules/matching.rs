@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use expr::Context;
 use expr::criteria::MatchInput;
-use model::{Json, JsonMap, Object, OwnedPrincipal, Rule, Teams, Trigger, TriggerInstance};
+use model::{Json, JsonMap, Object, OwnedPrincipal, Principal, Rule, Teams, Trigger, TriggerInstance};
 
 use crate::access::acting::{owner, principal_of_pack};
 use crate::access::rights;
@@ -57,8 +57,11 @@ pub async fn with_payload<R: Send>(
     let team = principal_of_pack(services, &rule.pack).await?;
     let author = team.clone().or_else(|| owner(services, rule).map(OwnedPrincipal::from));
     let authors = rights::limited(services, author.as_slice()).await?;
-    let team = team.map(String::from);
-    let reader = DatastoreCaller { user: team.as_deref().unwrap_or(user), trusted: false };
+
+    let reader = DatastoreCaller {
+        user: team.as_ref().map_or(Principal::User(user), OwnedPrincipal::as_principal),
+        trusted: false,
+    };
     render_for(services, reader, &authors, &variables, evaluate).await.map(|(evaluated, _)| evaluated)
 }
 

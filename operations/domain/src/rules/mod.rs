@@ -17,7 +17,7 @@ use model::{Action, DroppedAction, FormerSecrets, Id, Invocation, Object, Rule, 
 use serde_json::Value;
 use store::{Batch, Query, StoreError, StoreExt};
 
-use crate::executions::show::mask::masked_parameters;
+use crate::executions::record::mask::masked_parameters;
 use crate::rules::flow_control::keys::start_watching;
 use crate::storage::conflict_retries::ConflictRetries;
 use crate::triggers::{

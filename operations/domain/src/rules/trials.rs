@@ -8,7 +8,7 @@ use model::rule::key::EventRef;
 use model::trigger::timer;
 use model::{Id, Object, Rule, TriggerInstance};
 
-use crate::executions::show::mask::ExecutionMask;
+use crate::executions::record::mask::ExecutionMask;
 use crate::executions::{AdmittedExecution, RuleFiring, admit};
 use crate::rules::matching::{Audience, execution_request, prepare_execution, with_payload};
 use crate::triggers::{mask_credentials, pending_instance};

@@ -7,7 +7,8 @@ use model::{Action, Pack, WebhookSettings};
 use serde_json::Value;
 use store::{Query, StoreExt};
 
-use crate::executions::admit::authorship::limited_authors_of_defaults;
+use crate::rendering::authorship::limited_authors_of_defaults;
+use crate::rendering::fixed_settings::PackSettings;
 use crate::rendering::pack_config::keys_with_references;
 use crate::secrets::external_secrets::values::{References, references_in};
 use crate::{Denial, Result, Services};
@@ -54,7 +55,7 @@ async fn usages(services: &Services) -> Result<Vec<Usage>> {
         }
     };
     for pack in services.store.find_all::<Pack>(&Query::all()).await? {
-        for (key, value) in keys_with_references(services, &pack.reference).await? {
+        for (key, value) in keys_with_references(services, PackSettings::current(&pack.reference)).await? {
             add(&pack.reference, format!("key \"{key}\" of pack {}", pack.reference), references_in([&value]));
         }
     }

@@ -13,7 +13,7 @@ use std::sync::{Arc, OnceLock};
 
 use bus::{Bus, BusError, Change, Event, Job, Queue};
 use coordinator::Coordinator;
-use model::{Clock, Execution, Id, Resource, Status, Timestamp, TriggerInstance, Versioned};
+use model::{Clock, Execution, Id, Principal, Resource, Status, Timestamp, TriggerInstance, Versioned};
 use secret_source::SecretResolver;
 use store::Store;
 use tokio::sync::Notify;
@@ -22,12 +22,12 @@ use crate::access::rights::Rbac;
 use crate::chat::aliases::CompiledAliases;
 use crate::cluster::crash_guard::CrashGuard;
 use crate::cluster::jobs::{execution_job, instance_job};
+use crate::executions::admit::choices::Listings;
 use crate::executions::admit::direct_start::DirectStarts;
 use crate::executions::admit::recursion::UncountedCalls;
 use crate::executions::record::inherited_secrets::InheritedSecretsCache;
 use crate::executions::record::large::LargeExecutions;
 use crate::executions::run::workflows::WorkflowService;
-use crate::executions::wait::choices::Listings;
 use crate::executions::wait::permits::PermitReleaser;
 use crate::secret_upkeep::key_rotation::KeyDistribution;
 use crate::secrets::crypto::Crypto;
@@ -35,7 +35,6 @@ use crate::services::catalog::Catalog;
 use crate::services::compiled::Compiled;
 use crate::storage::lease::LeaseWatch;
 use crate::{DomainError, Result};
-
 pub use backlog::Backlog;
 pub use cluster_nodes::ClusterNodes;
 pub use feature::Feature;
@@ -143,6 +142,10 @@ impl Services {
     /// Returns the workflow engine, which receives the events of workflows' executions.
     pub fn workflows(&self) -> Option<&Arc<dyn WorkflowService>> {
         self.workflows.get()
+    }
+
+    pub fn system_user(&self) -> Principal<'_> {
+        Principal::User(&self.settings.system_user)
     }
 
     pub fn now(&self) -> Timestamp {

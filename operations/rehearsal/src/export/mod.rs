@@ -11,11 +11,12 @@ use std::sync::Arc;
 use api::test_files::{TestDatastore, WORKFLOW_TESTS};
 use api::workflow_tests::ExportedTest;
 use domain::datastore::{self, DatastoreCaller};
+use domain::rendering::fixed_settings::PackSettings;
 use domain::rendering::pack_config::masked_config;
 use domain::{DomainError, Result, Services};
 use expr::{KeyLookup, KeyRequest};
 use model::schema::MASK;
-use model::{Execution, Scope};
+use model::{Execution, Principal, Scope};
 use serde_json::Value;
 
 use self::recording::Recording;
@@ -37,7 +38,8 @@ pub async fn export(
 ) -> Result<ExportedTest> {
     let mut recording = Recording::read(services, &workflow, execution).await?;
     if let Some(user) = key_reader.filter(|_| workflow.definition.contains("config(")) {
-        let config = masked_config(services, workflow.pack.name(), user, &[]).await?;
+        let config =
+            masked_config(services, PackSettings::current(workflow.pack.name()), Principal::parse(user), &[]).await?;
         recording.test.config = recording.masker.mask(config.into()).as_object().cloned();
     }
     let recording = Arc::new(recording);
@@ -74,13 +76,16 @@ pub async fn export(
 /// Returns null for a key that doesn't exist, and `None` for one that the reader may not view.
 async fn current_value(services: &Services, reader: Option<&str>, key: &KeyRequest) -> Result<Option<Value>> {
     let Some(user) = reader else { return Ok(None) };
-    Ok(match datastore::lookup(services, DatastoreCaller { user, trusted: false }, key).await? {
-        KeyLookup::Value { secret: true, .. } => Some(MASK.into()),
-        KeyLookup::Value { value, .. } => {
-            budget::charge(value.len()).map_err(|limit| DomainError::Invalid(limit.to_string()))?;
-            Some(value.into())
-        }
-        KeyLookup::Absent => Some(Value::Null),
-        KeyLookup::Refused(_) | KeyLookup::Unknown => None,
-    })
+    Ok(
+        match datastore::lookup(services, DatastoreCaller { user: Principal::parse(user), trusted: false }, key).await?
+        {
+            KeyLookup::Value { secret: true, .. } => Some(MASK.into()),
+            KeyLookup::Value { value, .. } => {
+                budget::charge(value.len()).map_err(|limit| DomainError::Invalid(limit.to_string()))?;
+                Some(value.into())
+            }
+            KeyLookup::Absent => Some(Value::Null),
+            KeyLookup::Refused(_) | KeyLookup::Unknown => None,
+        },
+    )
 }

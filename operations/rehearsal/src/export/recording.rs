@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use api::test_files::{MockExecution, TestContext, TestDuration, WorkflowTest};
+use domain::executions::record::mask::ExecutionMask;
 use domain::executions::record::secrets::{self, ExecutionSecrets};
-use domain::executions::show::mask::ExecutionMask;
 use domain::executions::show::view;
 use domain::secrets::masking::Masker;
 use domain::services::catalog::{Plan, mentions_config};

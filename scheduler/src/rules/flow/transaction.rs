@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use budget::Budget;
 use domain::cluster::jobs::JobDocument;
-use domain::executions::record::unfinished;
+use domain::executions::run::rule_keys;
 use domain::executions::{AdmittedExecution, Change, Control, control, submit};
 use domain::rules::flow_control::brakes::{Brake, Brakes, count_execution, rate_of};
 use domain::rules::flow_control::decider::{CHANGED, Decider, Decision, Outcome, discard, next_deadline, undo_start};
@@ -150,7 +150,7 @@ impl<'a> Transaction<'a> {
         };
         let (record, execution) = enforce(services, self.target.rules, self.target.compiled, cause, request).await?;
         let will_run = match &execution {
-            Some(prepared) => unfinished::continues(services, prepared.execution()).await?,
+            Some(prepared) => rule_keys::continues(services, prepared.execution()).await?,
             None => false,
         };
         // Even an execution that fails before it starts has a completion, which can keep a loop going.
@@ -257,7 +257,7 @@ pub(super) async fn cancel_marked(services: &Services, key: &RuleKey) -> Result<
 /// Returns those executions of the keys that are unfinished.
 pub(super) async fn still_active(services: &Services, keys: &[Versioned<RuleKey>]) -> Result<HashSet<Id>> {
     let ids: Vec<Id> = keys.iter().flat_map(|key| &key.state.active).map(|active| active.id).collect();
-    Ok(unfinished::needing_key(services, &ids).await?)
+    Ok(rule_keys::needing_key(services, &ids).await?)
 }
 
 fn audit_entry(suspension: &RuleSuspension) -> AuditEntry {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use budget::Budget;
-use domain::executions::record::unfinished;
+use domain::executions::run::rule_keys;
 use domain::executions::show::failure::Failure;
 use domain::rules::flow_control::brakes::Brake;
 use domain::{DomainError, Services};
@@ -116,7 +116,7 @@ impl Job<'_> {
         };
         let started_at =
             execution.log.iter().find(|change| change.status == Status::Running).map(|change| change.timestamp);
-        if unfinished::continues(self.services, &execution).await? {
+        if rule_keys::continues(self.services, &execution).await? {
             let is_waiting =
                 execution.status.is_unclaimed() || matches!(execution.status, Status::Pending | Status::Paused);
             let outcome = if is_waiting { TickOutcome::Waiting } else { TickOutcome::Running };

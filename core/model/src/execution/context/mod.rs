@@ -219,14 +219,23 @@ impl ExecutionContext {
         self.server.acting_team.as_deref().map(Principal::Team)
     }
 
-    /// Returns the stored name of the team that the execution acts as.
-    pub fn team_principal(&self) -> Option<String> {
-        self.acting_team().map(|team| team.to_string())
+    /// Returns the holder of the rights with which the execution runs: its team, or else its requester.
+    pub fn principal(&self) -> Option<Principal<'_>> {
+        self.acting_team().or_else(|| self.requester())
+    }
+
+    /// Returns the team or user as whom its templates read datastore keys.
+    pub fn key_reader(&self) -> Option<Principal<'_>> {
+        self.acting_team().or_else(|| self.datastore_user().map(Principal::parse))
     }
 
     /// Returns the user whose datastore keys templates read: `key_user`, else `api_user`, else `user`.
     pub fn datastore_user(&self) -> Option<&str> {
         [&self.server.key_user, &self.api_user, &self.user].into_iter().find_map(|user| user.as_deref())
+    }
+
+    pub fn is_cleanup_task(&self) -> bool {
+        self.server.orquesta.get().is_some_and(|task| task.cleanup.is_present())
     }
 
     pub fn window_override(&self) -> Option<&WindowOverride> {

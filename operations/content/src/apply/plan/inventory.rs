@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::executions::wait::affected::Removal;
+use domain::executions::start::affected::Removal;
 use domain::rules::flow_control::impact::{self, RuleChange};
 use domain::{DomainError, Result, Services};
 use model::pack::apply::{ApplyChange, ApplyOperation, ManagedKind};

@@ -1,7 +1,7 @@
 //! Plans the teams of a manifest, and keeps a maintainer's run within the team's resources.
 
 use api::apply::Manifest;
-use domain::executions::wait::affected::team_warnings;
+use domain::executions::start::affected::team_warnings;
 use domain::{DomainError, Result, Services};
 use model::pack::apply::{ManagedKind, Setting};
 use model::{Team, Teams};

@@ -25,7 +25,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
         context.server.acting_team.set(name);
     }
     if !matches!(request.source, ParameterSource::Caller) {
-        request.requesting_team = context.team_principal();
+        request.requesting_team = context.server.acting_team.get().cloned();
     }
     let teams = rights.teams().await?;
     let team = teams.of_pack(&plan.action.pack);
@@ -37,7 +37,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
     if request.origin == Origin::Retry {
         return Ok(());
     }
-    let user = OwnedPrincipal::parse(request.requester(services));
+    let user = OwnedPrincipal::from(request.requester(services));
     let writers = match &request.source {
         _ if request.parameters.is_empty() => Vec::new(),
         ParameterSource::Caller => vec![user.clone()],
@@ -110,10 +110,10 @@ pub(super) fn claim_reserved(plan: &Plan, request: &mut ExecutionRequest) {
     for name in std::mem::take(&mut request.unchanged) {
         let schema = plan.parameters.get(name.as_str());
         let is_fixed = schema.is_some_and(|schema| schema["immutable"] == true);
-        let default = schema.map(|schema| schema["default"].to_string()).unwrap_or_default();
+
         if is_fixed || !request.parameters.get(name.as_str()).is_some_and(|value| is_reserved(plan, &name, value)) {
             request.unchanged.insert(name);
-        } else if default.contains("{{") || default.contains("{%") {
+        } else if schema.is_some_and(|schema| expr::params::has_template(&schema["default"])) {
             // A rendered default looks like a given value, so it is rendered again.
             request.parameters.retain(|other, _| *other != name);
             request.inherited.retain(|other| *other != name);

@@ -95,7 +95,7 @@ pub async fn submit(
 }
 
 /// Publishes a new execution that is stored.
-pub(super) fn publish_request(services: &Services, execution: &StoredExecution) {
+pub(crate) fn publish_request(services: &Services, execution: &StoredExecution) {
     if let Some(observer) = &services.observer {
         observer.on_requested(execution);
     }

@@ -7,13 +7,14 @@ use model::execution::{Continuation, UntrustedText};
 use model::{Execution, Id, Object, Policy, ResourceSnapshot};
 use serde_json::Value;
 
-use super::baseline::pack_of;
 use super::changes::can_quote_settings;
 use super::{AdmittedExecution, ExecutionRequest, Origin, awaited_approvals, inquiry_settings};
+use crate::executions::basis::baseline::pack_of;
+use crate::executions::record::mask::ExecutionMask;
 use crate::executions::record::secrets::ExecutionSecrets;
-use crate::executions::show::mask::ExecutionMask;
 use crate::executions::show::view;
 use crate::executions::wait::approval;
+use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::masked_settings;
 use crate::services::catalog::Plan;
 use crate::{Result, Services};
@@ -41,10 +42,11 @@ pub(super) async fn add_approval(
     services: &Services,
     policy: &Policy,
     admitted: &mut AdmittedExecution,
+    fixed: FixedSettings,
     continuation: Option<Box<Continuation>>,
 ) -> Result<()> {
     let snapshots = admitted.snapshots.first_chunk().cloned();
-    let approval = question(services, policy, &admitted.execution, snapshots, continuation).await?;
+    let approval = question(services, policy, &admitted.execution, fixed, snapshots, continuation).await?;
     admitted.execution.policy_approval = Some(approval.execution.id);
     awaited_approvals::add(services, admitted, approval)
 }
@@ -54,6 +56,7 @@ pub(super) async fn question(
     services: &Services,
     policy: &Policy,
     guarded: &Execution,
+    fixed: FixedSettings,
     snapshots: Option<[Arc<ResourceSnapshot>; 2]>,
     continuation: Option<Box<Continuation>>,
 ) -> Result<AdmittedExecution> {
@@ -68,14 +71,14 @@ pub(super) async fn question(
         Some(title) => format!("Run {title:.MAX_ACTION_TITLE_CHARS$} ({})?", guarded.action),
         None => format!("Run {}?", guarded.action),
     };
-    let shown = shown_parameters(services, guarded, snapshots).await?;
+    let shown = shown_parameters(services, guarded, &fixed, snapshots).await?;
     let mut parameters = policy.parameters.clone();
     parameters.retain(|_, value| !value.is_null());
     parameters.entry("title").or_insert_with(|| title.into());
     let introduction = parameters.get("details").and_then(Value::as_str).unwrap_or_default();
     let details = format!("{introduction}\n\n{}", describe(services, policy, guarded, shown).join("\n"));
     parameters.insert("details".to_owned(), details.trim().into());
-    let request = request(services, guarded, parameters, continuation)?;
+    let request = ExecutionRequest { settings: fixed, ..request(services, guarded, parameters, continuation)? };
     awaited_approvals::prepare_with_baseline(services, guarded, approval_id(guarded.id), request).await
 }
 
@@ -143,6 +146,7 @@ fn describe(services: &Services, policy: &Policy, execution: &Execution, paramet
 async fn shown_parameters(
     services: &Services,
     execution: &Execution,
+    fixed: &FixedSettings,
     [action, runner]: [Arc<ResourceSnapshot>; 2],
 ) -> Result<Object> {
     let (mut complete, mut unrendered) = (execution.clone(), Vec::new());
@@ -159,7 +163,7 @@ async fn shown_parameters(
     // Templates get only masked values, because a filter could make a secret unrecognizable.
     let (mut vars, pack) = (shown.clone(), pack_of(execution));
     let mut unavailable = vec!["st2kv", "action_context"];
-    match masked_settings(services, pack).await? {
+    match masked_settings(services, fixed.of(pack)).await? {
         Some(settings) if can_quote_settings(services, execution, pack).await? => {
             vars.insert("config_context".to_owned(), settings.into());
         }

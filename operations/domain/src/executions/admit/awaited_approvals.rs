@@ -7,10 +7,11 @@ use model::{Execution, ExecutionContext, Id, Resource as _, Status, Timestamp};
 use store::{Condition, StoreExt};
 
 use super::prepare::prepare;
-use super::{AdmittedExecution, ExecutionRequest, baseline};
+use super::{AdmittedExecution, ExecutionRequest};
+use crate::executions::basis::baseline;
 use crate::executions::control::cancel::{is_below_stopped_workflow, mark_canceled};
-use crate::executions::record::unfinished;
 use crate::executions::record::update::{advance, set_error, update};
+use crate::executions::record::{kinds, unfinished};
 use crate::executions::show::view;
 use crate::executions::wait::approval;
 use crate::{DomainError, Result, Services};
@@ -44,12 +45,13 @@ pub(super) async fn prepare_with_baseline(
     id: Id,
     request: ExecutionRequest,
 ) -> Result<AdmittedExecution> {
+    let fixed = request.settings.clone();
     let mut approval = prepare_below(services, guarded, id, request).await?;
     let packs = match guarded.action_is_workflow {
         true => baseline::all_packs(services).await?,
         false => vec![baseline::pack_of(guarded).to_owned()],
     };
-    baseline::attach(services, &mut approval, packs).await?;
+    super::consents::attach_baseline(services, &mut approval, packs, &fixed).await?;
     Ok(approval)
 }
 
@@ -107,7 +109,7 @@ pub(crate) async fn on_completed(services: &Services, execution: &Execution) -> 
         mark_canceled(services, id, None, user).await.map(drop).or_else(unless_deleted)?;
     }
     match execution.parent {
-        Some(guarded) if approval::is_guard(execution) => Box::pin(release_all(services, guarded, execution)).await,
+        Some(guarded) if kinds::is_guard(execution) => Box::pin(release_all(services, guarded, execution)).await,
         _ => Ok(()),
     }
 }

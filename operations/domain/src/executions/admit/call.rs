@@ -4,33 +4,11 @@ use model::execution::UntrustedText;
 use model::{ExecutionContext, Id, Object, Principal};
 use serde_json::Value;
 
+use super::pool::PoolRequest;
 use super::{ExecutionRequest, Work};
-use crate::access::rights::require_execute;
-use crate::executions::pools::PoolRequest;
+use crate::access::rights::{Requester, require_execute};
 use crate::secrets::masking::SecretTexts;
 use crate::{Result, Services};
-
-/// The party whose rights permit a call, a re-run, or the control of an execution.
-#[derive(Debug, Clone)]
-pub enum Requester {
-    /// The user needs `action_execute`.
-    User(String),
-    /// An administrator, who may act in the name of another user, or a command on a node's host.
-    Administrator,
-    /// A route has decided by its own permissions: `pack_install` runs `packs.install`, and a bulk change selects only
-    /// executions that its user may re-run.
-    Route,
-}
-
-impl Requester {
-    /// Returns the user, if roles limit the request.
-    pub(super) fn user(&self) -> Option<&str> {
-        match self {
-            Self::User(user) => Some(user),
-            Self::Administrator | Self::Route => None,
-        }
-    }
-}
 
 /// A request to run an action. The user in `context` wrote the parameters.
 #[derive(Debug, Clone)]

@@ -1,6 +1,6 @@
 //! The differences between what an approval covers and what an execution would run.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use model::execution::coverage::{Consent, PackState};
 use model::resource::to_object;
@@ -8,9 +8,8 @@ use model::{Execution, Id, Object, ResourceSnapshot};
 use serde_json::{Value, json};
 use store::StoreExt;
 
-use super::baseline::{self, pack_of};
-use super::{consents, settings};
-use crate::executions::record::ancestors::is_in_cleanup;
+use crate::executions::basis::baseline::{self, pack_of};
+use crate::executions::basis::decision::{Changes, Drift};
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::{is_hidden_from, without_secrets};
 use crate::services::catalog::Plan;
@@ -20,17 +19,26 @@ use crate::{DomainError, Result, Services};
 const CORE_PACK: &str = "core";
 const MAX_SHOWN_CHARS: usize = 1_000;
 
-/// Sentences without secrets, by a digest of the deciders, the subject and its new value.
-pub(super) type Changes = BTreeMap<Id, String>;
+/// Returns the changes that affect an execution, for each of its approvals.
+pub(super) async fn since_consents(services: &Services, execution: &Execution) -> Result<Vec<Drift>> {
+    let (mut all, mut accepted) = (Vec::new(), BTreeSet::<Id>::new());
+    for consents in execution.consents().chunk_by(|one, other| one.holder == other.holder) {
+        let holder = super::renewal::read(services, consents[0].holder).await?;
+        accepted.extend(holder.coverage.iter().flat_map(|coverage| &coverage.accepted));
+        for consent in baseline::originals(consents) {
+            all.push(find(services, execution, &holder, &consent, accepted.clone()).await?);
+        }
+    }
+    Ok(all)
+}
 
-/// Returns the changes since an approval that affect an execution, and the new settings of the packs that they concern.
-/// Changes of code include those that were accepted.
-pub(super) async fn find(
+async fn find(
     services: &Services,
     execution: &Execution,
     holder: &Execution,
     consent: &Consent,
-) -> Result<(Changes, FixedSettings)> {
+    accepted: BTreeSet<Id>,
+) -> Result<Drift> {
     let mut comparison = Comparison { services, execution, consent, changes: Changes::new() };
     let (mut packs, mut changed) = (BTreeSet::from([pack_of(execution)]), FixedSettings::default());
     // The holder was approved with the parameters that it has.
@@ -38,25 +46,25 @@ pub(super) async fn find(
         packs.extend(execution.calling_pack());
     }
     comparison.compare_code(holder).await?;
+    let code = std::mem::take(&mut comparison.changes);
     for pack in packs {
-        let used = match settings::admitted(services, execution, pack).await? {
+        let used = match baseline::admitted(services, execution, pack).await? {
             Some(id) => Some(baseline::snapshot(services, id).await?),
             // Its tasks will get the current settings.
             None if execution.action_is_workflow => baseline::settings(services, pack).await?,
             None => None,
         };
         let Some(used) = used else { continue };
-        let approved = settings::history(services, holder.consents(), consent, pack).await?;
+        let approved = baseline::history(services, holder.consents(), consent, pack).await?;
         // Settings that were replaced before its admission don't count.
-        let replaced = settings::history(services, execution.consents(), consent, pack).await?.len().saturating_sub(1);
+        let replaced = baseline::history(services, execution.consents(), consent, pack).await?.len().saturating_sub(1);
         if !approved.get(replaced..).unwrap_or_default().contains(&used.id)
-            && !is_in_cleanup(services, execution).await?
             && comparison.compare_settings(pack, &approved, &used).await?
         {
             changed.0.insert(pack.to_owned(), used);
         }
     }
-    Ok((comparison.changes, changed))
+    Ok(Drift { consent: *consent, code, settings: comparison.changes, new_settings: changed, accepted })
 }
 
 /// Returns the changes of these packs' settings since some approvals were last renewed.
@@ -67,11 +75,11 @@ pub(super) async fn in_settings(
     packs: &BTreeSet<&str>,
 ) -> Result<BTreeSet<String>> {
     let mut sentences = BTreeSet::new();
-    for consent in &consents::originals(given) {
+    for consent in &baseline::originals(given) {
         let mut comparison = Comparison { services, execution, consent, changes: Changes::new() };
         for pack in packs {
             let Some(current) = baseline::settings(services, pack).await? else { continue };
-            let approved = settings::history(services, given, consent, pack).await?;
+            let approved = baseline::history(services, given, consent, pack).await?;
             comparison.compare_settings(pack, &approved, &current).await?;
         }
         sentences.extend(comparison.changes.into_values());
@@ -87,9 +95,9 @@ pub async fn reveal_values(services: &Services, renewal: &Execution, user: &str,
     };
     for pack in to_object(&baseline::snapshot(services, id).await?.body).keys() {
         if !is_hidden_from(services, pack, &[model::Principal::parse(user)]).await?
-            && let Some(new) = settings::admitted(services, renewal, pack).await?
+            && let Some(new) = baseline::admitted(services, renewal, pack).await?
         {
-            let old = settings::history(services, renewal.consents(), consent, pack).await?.pop();
+            let old = baseline::history(services, renewal.consents(), consent, pack).await?.pop();
             for change in
                 SettingChange::between(services, pack, old, &*baseline::snapshot(services, new).await?).await?
             {
@@ -116,7 +124,7 @@ pub async fn approved_revision(services: &Services, workflow: &Execution, pack: 
         return Ok(None);
     }
     let (current, mut accepted) = (services.catalog.revision(pack).await?, BTreeSet::<Id>::new());
-    for consent in consents::originals(workflow.consents()) {
+    for consent in baseline::originals(workflow.consents()) {
         let Some(holder) = services.store.read::<Execution>(consent.holder).await? else { continue };
         accepted.extend(holder.coverage.iter().flat_map(|coverage| &coverage.accepted));
         let approved = match baseline::pack_state(services, consent.baseline, pack).await {

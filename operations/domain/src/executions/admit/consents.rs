@@ -6,27 +6,33 @@
 //! A [renewal](super::renewal) of settings adds a version of each consent of its deciders. That has the same approval and
 //! holder, and a baseline with only the packs whose settings have changed.
 
-use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use model::execution::coverage::{Consent, Coverage};
-use model::{Execution, Id, Status};
+use model::execution::coverage::{Baseline, Consent, Coverage, PackState};
+use model::{Execution, Id, ResourceSnapshot, Status};
 use serde_json::json;
 use store::StoreExt;
 
-use super::baseline::{self, pack_of};
 use super::{AdmittedExecution, approval_policy};
+use crate::executions::basis::baseline::{self, is_version_of, originals, pack_of};
 use crate::executions::record::large;
 use crate::executions::update;
 use crate::executions::wait::inquiry::{self, Inquiry};
 use crate::executions::wait::{approval, waits};
-use crate::{Result, Services};
+use crate::rendering::fixed_settings::FixedSettings;
+use crate::{Feature, Result, Services};
 
 /// Maximum number of consents in one execution. They differ in their deciders or their baselines. A further one is left
 /// out, so a change is put to the earlier deciders.
 const MAX_CONSENTS: usize = 200;
 
 /// Records what a task's question is about, or else gives the task the consents of its workflow.
-pub(super) async fn admit_task(services: &Services, workflow: &Execution, task: &mut AdmittedExecution) -> Result<()> {
+pub(super) async fn admit_task(
+    services: &Services,
+    workflow: &Execution,
+    task: &mut AdmittedExecution,
+    fixed: &FixedSettings,
+) -> Result<()> {
     let execution = &mut task.execution;
     let packs = match execution.runner_type.as_str() {
         approval::RUNNER => baseline::all_packs(services).await?,
@@ -39,22 +45,7 @@ pub(super) async fn admit_task(services: &Services, workflow: &Execution, task: 
             vec![pack_of(workflow).to_owned(), pack_of(execution).to_owned()]
         }
     };
-    Box::pin(baseline::attach(services, task, packs)).await
-}
-
-fn is_version_of(one: &Consent, other: &Consent) -> bool {
-    (one.approval, one.holder) == (other.approval, other.holder)
-}
-
-/// Returns a consent and its renewals, in order.
-pub(super) fn versions(all: &[Consent], consent: &Consent) -> Vec<Consent> {
-    all.iter().filter(|other| is_version_of(other, consent)).copied().collect()
-}
-
-/// Returns the consents without their renewals.
-pub(super) fn originals(all: &[Consent]) -> Vec<Consent> {
-    let mut seen = BTreeSet::new();
-    all.iter().filter(|consent| seen.insert((consent.approval, consent.holder))).copied().collect()
+    Box::pin(attach_baseline(services, task, packs, fixed)).await
 }
 
 /// Returns the consents of a workflow, with the renewals that the workflows above it have got since its admission.
@@ -119,5 +110,33 @@ pub(crate) async fn record(services: &Services, approval: &Execution) -> Result<
         }))
         .await?;
     }
+    Ok(())
+}
+
+/// Records the current state of packs in an execution.
+pub(crate) async fn attach_baseline(
+    services: &Services,
+    admitted: &mut AdmittedExecution,
+    packs: Vec<String>,
+    fixed: &FixedSettings,
+) -> Result<()> {
+    if !services.supports(Feature::APPROVAL_BASELINES) {
+        return Ok(());
+    }
+    let mut baseline = Baseline::new();
+    for pack in packs {
+        let revision = services.catalog.revision(&pack).await?;
+        let Some(actions) = services.catalog.action_digests(&pack).await? else { continue };
+        let settings = match fixed.0.get(&pack) {
+            Some(fixed) => Some(fixed.clone()),
+            None => baseline::settings(services, &pack).await?,
+        };
+        let state = PackState { revision, settings: settings.as_ref().map(|known| known.id), actions: actions.id };
+        baseline.insert(pack, state);
+        admitted.snapshots.extend(settings.into_iter().chain([actions]));
+    }
+    let snapshot = ResourceSnapshot::new(json!(baseline));
+    admitted.execution.coverage.get_or_insert_default().baseline = Some(snapshot.id);
+    admitted.snapshots.push(Arc::new(snapshot));
     Ok(())
 }

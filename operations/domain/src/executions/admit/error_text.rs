@@ -2,7 +2,7 @@
 
 use model::Object;
 
-use crate::executions::show::mask;
+use crate::executions::record::mask;
 use crate::secrets::masking::{Masker, SecretTexts};
 use crate::services::catalog::Plan;
 

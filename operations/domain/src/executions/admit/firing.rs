@@ -11,11 +11,11 @@ use model::{
 use serde_json::json;
 use store::limits::MAX_DOCUMENT_BYTES;
 
+use super::pool::PoolRequest;
 use super::{ExecutionRequest, Origin, ParameterSource, Work};
 use crate::access::acting::{owner, principal_of_pack};
 use crate::access::rights::require_execute;
 use crate::access::token_permissions::PERMISSIONS;
-use crate::executions::pools::PoolRequest;
 use crate::{Result, Services};
 
 /// Size up to which an event stays in its execution without a check, because leaving it out would hardly help.

@@ -4,16 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use budget::Budget;
 use model::execution::coverage::Coverage;
-use model::{Execution, Id, Status, Timestamp, Versioned};
+use model::{Execution, Id, Status, Timestamp};
 use store::{Query, StoreExt};
 
+use crate::executions::record::ancestors::generations;
 use crate::executions::record::secrets::ExecutionSecrets;
 use crate::executions::wait::{approval, inquiry};
 use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};
 
-/// Maximum length of a chain of re-runs that is followed back to the first execution.
-const MAX_RERUN_CHAIN: usize = 1_000;
 /// Maximum number of executions below a workflow that can be re-run from tasks.
 const MAX_TASKS: usize = 1_000_000;
 
@@ -223,22 +222,4 @@ impl Place {
             items: self.items.iter().chain(link.and_then(|link| link.item_id.get())).copied().collect(),
         }
     }
-}
-
-/// Returns an execution, the one whose workflow it continued, and so on.
-pub async fn generations(services: &Services, execution: Id) -> Result<Vec<Versioned<Execution>>> {
-    let (mut generations, mut next) = (Vec::new(), Some(execution));
-    while let Some(id) = next.take().filter(|_| generations.len() < MAX_RERUN_CHAIN) {
-        if let Some(found) = services.store.read::<Execution>(id).await? {
-            next = found.continued();
-            generations.push(found);
-        }
-    }
-    Ok(generations)
-}
-
-/// Returns the workflow that an execution represents, or represented before it was re-run.
-pub async fn workflow_behind(services: &Services, execution: Id) -> Result<Option<Id>> {
-    let first = generations(services, execution).await?.pop();
-    Ok(first.filter(|first| first.continued().is_none()).map(|first| first.workflow_id()))
 }

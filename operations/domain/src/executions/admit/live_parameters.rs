@@ -9,14 +9,14 @@ use model::{JsonMap, Object, OwnedPrincipal, Principal};
 use super::request::{ExecutionRequest, Origin};
 use crate::access::rights;
 use crate::datastore::DatastoreCaller;
-use crate::executions::admit::authorship::limited_authors_of_defaults;
-use crate::executions::admit::deferred_defaults::DeferredDefaults;
-use crate::executions::show::mask;
+use crate::executions::basis::deferred_defaults::DeferredDefaults;
+use crate::executions::record::mask;
+use crate::rendering::authorship::limited_authors_of_defaults;
 use crate::rendering::pack_config::{config_for, config_secrets, is_hidden_from, limited_config_context};
-use crate::rendering::plain_data;
+use crate::rendering::{self, plain_data};
 use crate::secrets::masking::{Masker, SecretTexts};
 use crate::services::catalog::{Plan, mentions_config};
-use crate::{Result, Services, rendering};
+use crate::{Result, Services};
 
 const ACTION_CONTEXT: &str = "action_context";
 const CONFIG_CONTEXT: &str = "config_context";
@@ -38,11 +38,11 @@ struct Rendering<'a> {
     /// The action's parameters, except those whose defaults need an external secret.
     action_schemas: &'a Object,
     request: &'a ExecutionRequest,
-    user: &'a str,
+    user: Principal<'a>,
     /// Reads keys for the given parameters.
     reader: DatastoreCaller<'a>,
     /// The team that the execution acts as, which reads keys for the defaults.
-    team: Option<&'a str>,
+    team: Option<Principal<'a>>,
     wants_config: bool,
 }
 
@@ -59,18 +59,18 @@ pub(super) async fn live_parameters(
     let mut vars = std::mem::take(&mut request.vars);
     let wants_config = plan.wants_config || request.parameters.values().any(mentions_config);
     let plain = take_plain_data(plan, request);
-    let (user, team) = (request.requester(services), request.context.team_principal());
-    let key_user = request.requesting_team.as_deref().or(request.context.datastore_user());
+    let (user, team) = (request.requester(services), request.context.acting_team());
+    let key_user = request.requesting_team().or(request.context.datastore_user().map(Principal::parse));
     let reader = DatastoreCaller { user: key_user.unwrap_or(user), trusted: false };
     let (is_limited, authors) = match &request.source {
-        ParameterSource::Caller => (rights::is_limited(services, Principal::parse(user)).await?, Vec::new()),
+        ParameterSource::Caller => (rights::is_limited(services, user).await?, Vec::new()),
         ParameterSource::Authors(authors) => {
             let authors = rights::limited(services, authors).await?;
             (!authors.is_empty(), authors)
         }
     };
     // A team's defaults don't get the rights of an administrator, nor another writer's templates those of the team.
-    let is_limited = is_limited || team != request.requesting_team;
+    let is_limited = is_limited || team != request.requesting_team();
     let has_marks = !services.settings.evaluate_untrusted_text;
     let own_variables: Vec<String> = vars.keys().filter(|_| has_marks).cloned().collect();
     let mut untrusted = request.untrusted.clone();
@@ -79,8 +79,7 @@ pub(super) async fn live_parameters(
         own_variables.iter().map(String::as_str).chain(untrusted.in_context.then_some(ACTION_CONTEXT));
     let untrusted_variables: Vec<&str> = untrusted_variables.collect();
     let action_schemas = &*deferred.other_schemas(plan);
-    let rendering =
-        Rendering { services, plan, action_schemas, request, user, reader, team: team.as_deref(), wants_config };
+    let rendering = Rendering { services, plan, action_schemas, request, user, reader, team, wants_config };
     let durations = plan.durations();
     let given =
         GivenParameters { durations: &durations, untrusted_variables: &untrusted_variables, ..given_in(request) };
@@ -181,10 +180,12 @@ impl Rendering<'_> {
         let pack = &self.plan.action.pack;
         let caller = matches!(self.request.source, ParameterSource::Caller).then_some(self.user);
         let mut writers = Vec::from_iter(authors.iter().map(OwnedPrincipal::as_principal));
-        writers.extend(caller.into_iter().chain(self.request.requesting_team.as_deref()).map(Principal::parse));
+        writers.extend(caller.into_iter().chain(self.request.requesting_team()));
         let config = match self.wants_config && !is_hidden_from(self.services, pack, &writers).await? {
-            true if !authors.is_empty() => config_for(self.services, pack, self.user, authors).await?,
-            true => limited_config_context(self.services, pack, self.user, authors).await?,
+            true if !authors.is_empty() => {
+                config_for(self.services, self.request.settings.of(pack), self.user, authors).await?
+            }
+            true => limited_config_context(self.services, self.request.settings.of(pack), self.user, authors).await?,
             false => Object::new(),
         };
         if !config.is_empty() {
@@ -231,7 +232,8 @@ impl Rendering<'_> {
         let authors = limited_authors_of_defaults(services, &self.plan.action).await?;
         let mut config = Object::new();
         if self.wants_config {
-            config = config_for(services, pack, self.team.unwrap_or(self.user), &authors).await?;
+            config =
+                config_for(services, self.request.settings.of(pack), self.team.unwrap_or(self.user), &authors).await?;
             secrets.extend(&config_secrets(services, pack, &config).await?);
         }
         vars.insert(CONFIG_CONTEXT.to_owned(), config.into());

@@ -12,9 +12,9 @@
 //! | [`Retry`] by a policy | the original's | as for the original | the original's | the original's | inherited |
 //!
 //! The policies `action.approval` ([`approval_policy`]) and `action.window` ([`window`]) apply to all of them alike.
-//! So do the [choices](super::wait::choices) of parameters, for which a call or a re-run may start the action that lists them.
+//! So do the [`choices`] of parameters, for which a call or a re-run may start the action that lists them.
 //!
-//! An approval records a [`baseline`]. The work that it [covers](consents) [asks again](renewal) if that has changed.
+//! An approval records a baseline. The work that it [covers](consents) [asks again](renewal) if that has changed.
 //!
 //! Work of a team [acts as that team](acting_team), whoever asks for it. The values of those who may only run it
 //! [stay values](restricted).
@@ -24,22 +24,19 @@
 //! Recovery creates no work of its own: it repeats one of these steps, and the derived id makes that take effect once.
 
 mod acting_team;
-mod admitted;
+pub(crate) mod admitted;
 pub mod approval_policy;
-pub mod authorship;
 pub(crate) mod awaited_approvals;
-mod baseline;
 mod behavior;
-pub mod blocked_users;
 mod call;
 mod changes;
+pub mod choices;
 pub(crate) mod consents;
 mod coverage;
-pub(crate) mod deferred_defaults;
 pub mod direct_start;
-pub mod draft;
 mod edits;
 mod error_text;
+pub(crate) mod facts;
 mod firing;
 mod history;
 mod input_files;
@@ -47,15 +44,14 @@ mod inquiry_settings;
 mod live_parameters;
 mod nested_runs;
 mod null_texts;
+mod pool;
 mod prepare;
 pub mod reapproval;
-pub(crate) mod recheck;
 pub(crate) mod recursion;
 pub mod renewal;
 mod repeat;
 mod request;
 pub(crate) mod restricted;
-pub(crate) mod secret_defaults;
 pub mod settings;
 mod task;
 pub mod untrusted;
@@ -67,20 +63,21 @@ use model::schema::{Passing, is_verbatim};
 use store::Batch;
 
 pub use self::admitted::{AdmittedExecution, submit};
-pub use self::call::{Call, Requester};
+pub use self::call::Call;
 pub use self::changes::{approved_revision, reveal_values};
+pub use self::facts::is_dropped_enabled;
 pub use self::firing::RuleFiring;
-pub use self::history::{generations, workflow_behind};
 pub use self::inquiry_settings::fractional_ttl;
 pub(crate) use self::live_parameters::ParameterSource;
 pub use self::prepare::{check_caller, check_enabled, check_parameters};
-pub use self::recheck::is_dropped_enabled;
 pub use self::repeat::{Rerun, RerunOptions, Retry};
 pub(crate) use self::request::{ExecutionRequest, Origin};
 pub use self::task::Task;
-use super::StoredExecution;
-use super::wait::window;
+use crate::executions::StoredExecution;
+use crate::executions::basis::Basis;
+use crate::executions::basis::decision::{Facts, Question, Verdict, decide};
 use crate::executions::wait::approval_settings::REMIND;
+use crate::executions::wait::window;
 use crate::{DomainError, Feature, Result, Services};
 
 /// The ways in which an execution comes about.
@@ -97,7 +94,7 @@ pub enum Work<'a> {
 /// disabled, or a parameter is invalid.
 pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result<AdmittedExecution>> {
     Box::pin(async move {
-        let entitled = recheck::entitled_users(services, &work).await?;
+        let entitled = request::entitled_users(services, &work).await?;
         let files = input_files::FileScope::of(&work);
         let (workflow, read) =
             if let Work::Task(task) = &work { (Some(task.parent), task.settings) } else { (None, None) };
@@ -111,21 +108,29 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
         };
         let continuation = request.continuation.clone();
         let fixed = settings::for_admission(services, &request, workflow, read).await?;
-        let mut admitted = fixed.clone().apply(prepare::prepare(services, request)).await?;
+        let mut admitted =
+            Box::pin(prepare::prepare(services, ExecutionRequest { settings: fixed.clone(), ..request })).await?;
         if is_rerun {
             Box::pin(repeat::require_valid(services, &admitted)).await?;
         }
         admitted.execution.admitted_for = entitled;
         files.admit(services, &mut admitted).await?;
         if let Some(workflow) = workflow.filter(|_| admitted.failure.is_none()) {
-            fixed.clone().apply(consents::admit_task(services, workflow, &mut admitted)).await?;
+            consents::admit_task(services, workflow, &mut admitted, &fixed).await?;
         }
         if admitted.failure.is_none() && admitted.execution.continued().is_some() {
             Box::pin(reapproval::add_approvals(services, &mut admitted)).await?;
         }
         if admitted.failure.is_none() {
-            if let Some(policy) = approval_policy::find(services, &admitted.execution.action).await? {
-                fixed.apply(approval_policy::add_approval(services, &policy, &mut admitted, continuation)).await?;
+            // The steps above have refused what may not run, with StackStorm's messages.
+            let facts = Facts {
+                approval_policy: approval_policy::find(services, &admitted.execution.action).await?,
+                ..Facts::default()
+            };
+            if let Verdict::Ask(Question::Policy(policy)) =
+                decide(&Basis::of(services, &admitted.execution).await?, facts)
+            {
+                Box::pin(approval_policy::add_approval(services, &policy, &mut admitted, fixed, continuation)).await?;
             }
             window::admit(services, &mut admitted.execution).await?;
         }
@@ -142,7 +147,7 @@ pub fn require_support(services: &Services, action: &model::Action) -> Result<()
     if action.parameters.values().any(is_new) {
         services.require(Feature::SCRIPT_PARAMETERS)?;
     }
-    super::wait::choices::require_support(services, action)
+    choices::require_support(services, action)
 }
 
 /// Fails if some node of the cluster would admit work without regard to a policy.

@@ -13,16 +13,16 @@ use model::time::MAX_DURATION;
 use model::{Execution, Id, Object, OwnedPrincipal, PackBehavior, PinnedRevisions, PoolName, Status, StatusChange};
 use serde_json::Value;
 
+use super::choices::{self, OnMiss};
 use super::live_parameters::live_parameters;
-use super::{AdmittedExecution, ExecutionRequest, Origin, inquiry_settings, secret_defaults};
-use crate::executions::admit::authorship::author_of_action;
-use crate::executions::admit::deferred_defaults::DeferredDefaults;
-use crate::executions::admit::draft;
-use crate::executions::record::{hosts, secrets};
+use super::{AdmittedExecution, ExecutionRequest, Origin, inquiry_settings};
+use crate::executions::basis::deferred_defaults::DeferredDefaults;
+use crate::executions::basis::secret_defaults;
+use crate::executions::record::{draft, hosts, secrets};
+use crate::executions::set_error;
 use crate::executions::wait::approval_settings::REMIND;
-use crate::executions::wait::choices::{self, OnMiss};
 use crate::executions::wait::{approval, waits};
-use crate::executions::{pools, set_error};
+use crate::rendering::authorship::author_of_action;
 use crate::secrets::http_credentials;
 use crate::secrets::masking::Masker;
 use crate::services::catalog::Plan;
@@ -103,9 +103,9 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     inquiry_settings::remove_empty_literals(&plan, &mut request);
     let uncast = inquiry_settings::uncast_parameter(&plan, &request.parameters);
     let pool_vars = if request.pool.is_template() { request.vars.clone() } else { model::JsonMap::new() };
-    let deferred = DeferredDefaults::find(services, &plan, &request.parameters).await?;
+    let deferred = DeferredDefaults::find(services, &plan, &request.settings, &request.parameters).await?;
     deferred.check_request(&plan, &mut request.parameters, &request.untrusted)?;
-    let from_secrets = secret_defaults::find(services, &plan, &request.parameters).await?;
+    let from_secrets = secret_defaults::find(services, &plan, &request.settings, &request.parameters).await?;
     let plan = deferred.relax(plan);
     let files = super::input_files::set_aside(&plan, &mut request.parameters);
     let rendered = match request.origin {
@@ -155,7 +155,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     }
     parameters.extend(uncast);
     // One that has failed needs its pool too, because a policy may retry it.
-    let pool = pools::choose(services, &plan, &request, &parameters, pool_vars).await;
+    let pool = super::pool::choose(services, &plan, &request, &parameters, pool_vars).await;
     let pool = pool.map_err(|error| change_text(error, |text| show(failure.clone().unwrap_or(text), &parameters)))?;
     let on_miss = match request.origin {
         Origin::Api | Origin::Rerun { .. } => OnMiss::Wait,
@@ -315,6 +315,7 @@ fn build(
         wait: None,
         task_input: request.task_input,
         started_by: request.started_by,
+        purpose: request.purpose,
         continuation: request.continuation.filter(|_| plan.is_workflow() || plan.runner.name == approval::RUNNER),
         awaited_approvals: Vec::new(),
         awaits_choices: false,

@@ -9,10 +9,10 @@ use model::execution::coverage::{Consent, Coverage};
 use model::{Execution, Id, Resource as _, Status};
 use store::StoreExt;
 
-use super::baseline::pack_of;
 use super::coverage::{self, Proposal, Question};
 use super::history::{Definition, History};
 use super::{AdmittedExecution, ExecutionRequest, awaited_approvals, changes, consents, inquiry_settings, repeat};
+use crate::executions::basis::baseline::pack_of;
 use crate::executions::wait::inquiry;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Missing, Result, Services};

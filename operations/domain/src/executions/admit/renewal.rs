@@ -1,6 +1,6 @@
 //! Asks before a stored execution starts, if its approvals no longer cover it, or if a policy now requires one.
 //!
-//! A renewal is an approval of [changes]. It is a child of the approved execution, and its id derives from
+//! A renewal is an approval of changes. It is a child of the approved execution, and its id derives from
 //! the changes, so all tasks that they affect wait for the same one.
 
 use std::collections::BTreeSet;
@@ -9,17 +9,16 @@ use std::sync::Arc;
 use bus::Queue;
 use model::execution::context::TaskLink;
 use model::execution::coverage::Consent;
-use model::{Execution, Id, Object, Policy, Status};
+use model::{Execution, Id, Object, Status};
 use store::{Batch, StoreExt};
 
-use super::changes::{self, Changes};
-use super::{
-    AdmittedExecution, ExecutionRequest, approval_policy, awaited_approvals, baseline, consents, repeat, submit,
-};
+use super::{AdmittedExecution, ExecutionRequest, approval_policy, awaited_approvals, consents, facts, repeat, submit};
 use crate::executions::StoredExecution;
-use crate::executions::record::update::{advance, change_stored, set_error, update};
+use crate::executions::basis::decision::{Changes, Facts, Question, Verdict, decide};
+use crate::executions::basis::{Basis, baseline};
+use crate::executions::record::update::{change_stored, refuse};
 use crate::executions::wait::approval_settings::MAX_TITLE_CHARS;
-use crate::executions::wait::{approval, inquiry};
+use crate::executions::wait::inquiry;
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result, Services};
@@ -27,99 +26,46 @@ use crate::{DomainError, Result, Services};
 const NEW_SETTINGS: &str = "If earlier tasks have run with the old settings, the cleanup uses those too, so a rollback \
     can miss what the remaining tasks change. To avoid that, reject this change and start the workflow again.";
 
-/// An approval that an execution lacks.
-enum Gap {
-    Policy(Arc<Policy>),
-    Changes { holder: Box<Execution>, consent: Consent, changes: Changes, settings: FixedSettings },
-}
-
-/// Fails with [`DomainError::Superseded`] if an execution lacks an approval. It then waits for that, or has failed.
-pub(crate) async fn require_covered(services: &Services, execution: &Execution) -> Result<()> {
-    match find_gap(services, execution).await {
-        Ok(None) => return Ok(()),
-        Ok(Some(_)) | Err(DomainError::Invalid(_)) => {}
-        Err(error) => return Err(error),
-    }
-    if let Some(reviewed) = Box::pin(review(services, execution.id)).await? {
-        services.enqueue_execution(Queue::Schedule, reviewed).await;
-    }
-    Err(DomainError::Superseded(format!("{} needs another approval", execution.id)))
-}
-
-/// Lets an execution that waits for something else ask at once for an approval that it lacks.
-pub(crate) async fn ask_early(services: &Services, execution: &Execution) -> Result<()> {
-    match require_covered(services, execution).await {
-        Err(DomainError::Superseded(_)) => Ok(()),
-        checked => checked,
-    }
-}
-
-async fn find_gap(services: &Services, execution: &Execution) -> Result<Option<Gap>> {
-    if !execution.status.is_unclaimed() || !execution.awaited_approvals.is_empty() || approval::is_guard(execution) {
-        return Ok(None);
-    }
-    if execution.policy_approval.is_none()
-        && let Some(policy) = approval_policy::find(services, &execution.action).await?
-    {
-        return Ok(Some(Gap::Policy(policy)));
-    }
-    if execution.consents().is_empty() { Ok(None) } else { Box::pin(find_changes(services, execution)).await }
-}
-
-async fn find_changes(services: &Services, execution: &Execution) -> Result<Option<Gap>> {
-    let mut accepted = BTreeSet::<Id>::new();
-    // The outermost holder comes first, because its question serves the most tasks.
-    for consents in execution.consents().chunk_by(|one, other| one.holder == other.holder) {
-        let holder = read(services, consents[0].holder).await?;
-        accepted.extend(holder.coverage.iter().flat_map(|coverage| &coverage.accepted));
-        for consent in consents::originals(consents) {
-            let (mut changes, settings) = changes::find(services, execution, &holder, &consent).await?;
-            changes.retain(|digest, _| !accepted.contains(digest));
-            if !changes.is_empty() {
-                return Ok(Some(Gap::Changes { holder, consent, changes, settings }));
-            }
-        }
-    }
-    Ok(None)
-}
-
-async fn read(services: &Services, id: Id) -> Result<Box<Execution>> {
+pub(super) async fn read(services: &Services, id: Id) -> Result<Box<Execution>> {
     let gone = || DomainError::Invalid(format!("Its approval depends on execution {id}, which has been deleted."));
     Ok(Box::new(services.store.read::<Execution>(id).await?.ok_or_else(gone)?.doc))
 }
 
-/// Lets an execution wait for the approval that it lacks, if any. It fails if nobody can be asked. Returns `None` if it
-/// isn't stored.
-async fn review(services: &Services, id: Id) -> Result<Option<StoredExecution>> {
+/// Lets an execution wait for the approval that it lacks, if any, and schedules it again. It fails if nobody can be asked.
+pub(crate) async fn review(services: &Services, id: Id) -> Result<()> {
     while let Some(execution) = services.store.read::<Execution>(id).await? {
-        let reason = match Box::pin(ask(services, Arc::new(execution))).await {
+        match Box::pin(ask(services, Arc::new(execution))).await {
             Err(DomainError::Superseded(_)) => continue,
-            Err(error @ (DomainError::Invalid(_) | DomainError::InvalidField { .. } | DomainError::Forbidden(_))) => {
-                error
+            Err(reason @ (DomainError::Invalid(_) | DomainError::InvalidField { .. } | DomainError::Forbidden(_))) => {
+                refuse(services, id, &format!("It needs another approval, which can't be requested. {reason}")).await?
             }
-            asked => return asked.map(Some),
-        };
-        let failed = update(services, id, |execution, now| {
-            if !execution.status.is_unclaimed() {
-                return Ok(false);
-            }
-            set_error(execution, &format!("It needs another approval, which can't be requested. {reason}"));
-            advance(execution, Status::Failed, now).map(|()| true)
-        });
-        return failed.await.map(Some);
+            asked => services.enqueue_execution(Queue::Schedule, asked?).await,
+        }
+        break;
     }
-    Ok(None)
+    Ok(())
 }
 
 /// Fails with [`DomainError::Superseded`] if the execution has changed meanwhile, as it does when the approval ends.
 async fn ask(services: &Services, execution: StoredExecution) -> Result<StoredExecution> {
-    let (question, is_by_policy) = match find_gap(services, &execution).await? {
-        None => return Ok(execution),
-        Some(Gap::Policy(policy)) => (
-            approval_policy::question(services, &policy, &execution, None, execution.continuation.clone()).await?,
+    let mut facts = Facts::default();
+    facts::add_approvals(services, &execution, &mut facts).await?;
+    let (question, is_by_policy) = match decide(&Basis::of(services, &execution).await?, facts) {
+        Verdict::Start | Verdict::Wait | Verdict::Refuse(_) => return Ok(execution),
+        Verdict::Ask(Question::Policy(policy)) => (
+            approval_policy::question(
+                services,
+                &policy,
+                &execution,
+                FixedSettings::default(),
+                None,
+                execution.continuation.clone(),
+            )
+            .await?,
             true,
         ),
-        Some(Gap::Changes { holder, consent, changes, settings }) => {
+        Verdict::Ask(Question::Changes { consent, changes, settings }) => {
+            let holder = read(services, consent.holder).await?;
             (question(services, &execution, &holder, &consent, changes, settings).await?, false)
         }
     };
@@ -199,9 +145,9 @@ async fn question(
     }
     renewal.execution.coverage.get_or_insert_default().renews = changes.into_keys().collect();
     if !settings.0.is_empty() {
-        renewal.execution.coverage.get_or_insert_default().consents = consents::versions(holder.consents(), consent);
+        renewal.execution.coverage.get_or_insert_default().consents = baseline::versions(holder.consents(), consent);
         let packs = settings.0.keys().cloned().collect();
-        settings.apply(baseline::attach(services, &mut renewal, packs)).await?;
+        consents::attach_baseline(services, &mut renewal, packs, &settings).await?;
     }
     Ok(renewal)
 }

@@ -8,13 +8,13 @@ use model::execution::{Continuation, UntrustedText};
 use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _, Status};
 
 use super::history::History;
-use super::{AdmittedExecution, ExecutionRequest, Origin, Requester, Work, acting_team, edits, restricted};
-use crate::access::{acting, rights};
-use crate::executions::admit::{draft, untrusted};
+use super::pool::PoolRequest;
+use super::{AdmittedExecution, ExecutionRequest, Origin, Work, acting_team, edits, restricted, untrusted};
+use crate::access::acting;
+use crate::access::rights::{self, Requester};
 use crate::executions::control::steering;
-use crate::executions::pools::PoolRequest;
 use crate::executions::record::secrets::{self, ExecutionSecrets};
-use crate::executions::show::mask;
+use crate::executions::record::{draft, mask};
 use crate::routes::audience::rule_of;
 use crate::secrets::external_secrets::check_rerun;
 use crate::services::catalog::Plan;

@@ -4,18 +4,19 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::execution::restricted::RestrictedInput;
-use model::execution::{Continuation, KeyLink, TemplateFragment, UntrustedText};
+use model::execution::{Continuation, KeyLink, Purpose, TemplateFragment, UntrustedText};
 use model::{
-    Action, ExecutionContext, Id, JsonMap, Object, OwnedPrincipal, PackBehavior, PinnedRevisions, ResourceSnapshot,
-    TriggeredBy,
+    Action, ExecutionContext, Id, JsonMap, Object, OwnedPrincipal, PackBehavior, PinnedRevisions, Principal,
+    ResourceSnapshot, TriggeredBy,
 };
 use serde_json::Value;
 
-use super::ParameterSource;
-use crate::Services;
-use crate::executions::pools::PoolRequest;
+use super::pool::PoolRequest;
+use super::{ParameterSource, Work};
+use crate::rendering::fixed_settings::FixedSettings;
 use crate::secrets::external_secrets::Placeholder;
 use crate::secrets::masking::SecretTexts;
+use crate::{Result, Services};
 
 /// Cause of a request. It decides how the parameters are rendered and validated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -42,6 +43,9 @@ pub(crate) struct ExecutionRequest {
     pub action: String,
     pub parameters: Object,
     pub source: ParameterSource,
+    /// The settings with which it is rendered.
+    pub settings: FixedSettings,
+    pub purpose: Option<Purpose>,
     /// Behavior of the rule's pack, of the workflow, or of the execution that is repeated.
     pub caller_behavior: Option<PackBehavior>,
     /// Behavior of the new execution. Admission sets it.
@@ -50,7 +54,7 @@ pub(crate) struct ExecutionRequest {
     pub inherited: BTreeSet<String>,
     /// For a re-run: parameters that have the original's values.
     pub unchanged: BTreeSet<String>,
-    /// User name of the team whose rule or workflow asks for the work.
+    /// Name of the team whose rule or workflow asks for the work.
     pub requesting_team: Option<String>,
     /// For a task: parameters that its definition sets to a constant empty list or null.
     pub empty_literals: BTreeSet<String>,
@@ -106,7 +110,42 @@ pub(crate) struct ExecutionRequest {
 
 impl ExecutionRequest {
     /// Returns the user or team that asks for the work.
-    pub fn requester<'a>(&'a self, services: &'a Services) -> &'a str {
-        self.requesting_team.as_deref().or(self.context.user.as_deref()).unwrap_or(&services.settings.system_user)
+    pub fn requester<'a>(&'a self, services: &'a Services) -> Principal<'a> {
+        self.requesting_team().or(self.context.requester()).unwrap_or(services.system_user())
     }
+
+    pub fn requesting_team(&self) -> Option<Principal<'_>> {
+        self.requesting_team.as_deref().map(Principal::Team)
+    }
+}
+
+/// Returns the users for an execution's `admitted_for`. Teams are looked up by their packs instead.
+pub(crate) async fn entitled_users(services: &Services, work: &Work<'_>) -> Result<Vec<OwnedPrincipal>> {
+    let Some(rights) = services.rbac.rights() else { return Ok(Vec::new()) };
+    let (action, users): (&str, Vec<Principal<'_>>) = match work {
+        Work::Call(call) => {
+            (&call.action, Vec::from_iter(call.requester.user().or(call.context.user.as_deref()).map(Principal::parse)))
+        }
+        Work::Rerun(rerun) => (
+            &rerun.original.action,
+            Vec::from_iter(rerun.requester.user().or(rerun.context.user.as_deref()).map(Principal::parse)),
+        ),
+        Work::Task(task) => {
+            let edit = task.parent.continuation.as_ref().filter(|_| task.parent.task_input.contains_key(task.name));
+            let editor = edit.and_then(|continuation| continuation.editor.as_deref());
+            let authors =
+                task.parent.authors.iter().map(OwnedPrincipal::as_principal).filter(|author| !author.is_team());
+            (task.action, authors.chain(editor.map(Principal::parse)).collect())
+        }
+        Work::Retry(retry) => return Ok(retry.original.admitted_for.clone()),
+        Work::Rule(_) => return Ok(Vec::new()),
+    };
+    let mut entitled = Vec::new();
+    for user in users {
+        // An administrator or a route may ask in the name of a user who lacks the right.
+        if rights.can_execute(user, action).await? {
+            entitled.push(user.into());
+        }
+    }
+    Ok(entitled)
 }

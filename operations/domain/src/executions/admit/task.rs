@@ -7,10 +7,10 @@ use model::execution::{TemplateFragment, UntrustedText};
 use model::{Action, Execution, ExecutionContext, Id, Object, OwnedPrincipal, PinnedRevisions};
 use serde_json::Value;
 
-use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion, restricted};
+use super::pool::PoolRequest;
+use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion, restricted, untrusted};
 use crate::access::rights;
-use crate::executions::admit::untrusted;
-use crate::executions::pools::PoolRequest;
+use crate::executions::basis::purpose;
 use crate::executions::record::inherited_secrets::InheritedSecrets;
 use crate::executions::wait::window;
 use crate::secrets::external_secrets::check_rerun;
@@ -101,6 +101,7 @@ impl<'a> Task<'a> {
         let notify_authors = BTreeSet::from_iter(notify_authors.cloned()).into_iter().collect();
         let InheritedSecrets { texts, placeholders } = InheritedSecrets::of(services, parent)?;
         let in_context = untrusted::text_of(services, parent).in_context;
+        let purpose = purpose::of_task(services, parent, &self.context).await?;
         let in_result = parent.behavior.has_untrusted_results;
         Ok(ExecutionRequest {
             origin: if self.is_rendered { Origin::ChainNode { notifies } } else { Origin::Task { notifies } },
@@ -121,6 +122,7 @@ impl<'a> Task<'a> {
             notify_authors,
             parent: Some(parent.id),
             started_by: parent.started_by.clone(),
+            purpose: Some(purpose),
             root_action: Some(parent.root_action.as_ref().unwrap_or(&parent.action).clone()),
             nested_runs: parent.nested_runs.clone(),
             root_key: parent.key_link(),

@@ -11,13 +11,12 @@ use serde::Deserialize as _;
 use serde_json::{Value, json};
 use store::{Order, Query, StoreExt};
 
-use super::baseline::pack_of;
-use super::{consents, settings};
+use super::consents;
+use crate::executions::basis::baseline::{self, pack_of};
+use crate::executions::show::failure::MIXED_SETTINGS;
 use crate::executions::wait::inquiry;
 use crate::{DomainError, Result, Services};
 
-/// Member of an error's `data` that names the pack.
-pub(crate) const MIXED_SETTINGS: &str = "mixed_settings";
 const MAX_NAMED_TASKS: usize = 10;
 const MAX_EARLIER_RUNS: usize = 100;
 
@@ -76,7 +75,7 @@ impl Uses<'_> {
                 return Ok(None);
             }
         }
-        let used = match settings::admitted(self.services, &task, self.pack).await {
+        let used = match baseline::admitted(self.services, &task, self.pack).await {
             // The snapshot has been deleted.
             Err(DomainError::Invalid(_)) => None,
             read => read?,

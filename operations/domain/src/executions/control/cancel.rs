@@ -11,8 +11,8 @@ use store::StoreExt;
 use super::{ControlOutcome, steering};
 use crate::executions::StoredExecution;
 use crate::executions::record::ancestors::{Ancestor, ancestors, controlling_ancestors};
+use crate::executions::record::kinds;
 use crate::executions::record::update::{advance, change_stored};
-use crate::executions::wait::approval;
 use crate::{Result, Services};
 
 #[derive(Debug, Clone, Copy)]
@@ -121,7 +121,7 @@ async fn store(
     };
     let mut accepted = false;
     let execution = change_stored(services, id, None, expected, |execution, now| {
-        if execution.status == Status::Pending && execution.runner_type == approval::RUNNER {
+        if execution.status == Status::Pending && execution.runner_type == kinds::APPROVAL {
             // Nothing runs, and the result still says what was to be approved.
             accepted = true;
             execution.context.cancelled_by.set(user);

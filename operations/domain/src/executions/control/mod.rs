@@ -2,6 +2,7 @@
 //! it out are private. A workflow stops its own tasks with [`cancel::cancel_task`].
 
 pub mod cancel;
+pub mod hold;
 pub mod pause;
 mod request;
 pub mod steering;

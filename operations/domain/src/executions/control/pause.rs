@@ -4,14 +4,15 @@ use std::sync::Arc;
 
 use bus::Event;
 use model::execution::PauseOrigin;
-use model::{Execution, Status, Timestamp, WorkflowLanguage};
+use model::{Execution, Id, Resource, Status, Timestamp, WorkflowLanguage};
+use store::{Condition, Query, StoreExt};
 
 use super::cancel::request_workflow_cancel;
-use super::{Change, Control};
+use super::{Change, Control, hold};
 use crate::executions::StoredExecution;
+use crate::executions::record::kinds;
 use crate::executions::record::results::StoredResult;
 use crate::executions::record::update::change_stored;
-use crate::executions::wait::{approval, hold, inquiry};
 use crate::{DomainError, Result, Services};
 
 /// Stores a requested status, and tells the execution's runner or workflow.
@@ -50,7 +51,7 @@ async fn require_resumable(services: &Services, workflow: &Execution) -> Result<
     if workflow.pause.is_some() {
         return Ok(());
     }
-    let Some(inquiry) = inquiry::find_awaited(services, workflow).await? else { return Ok(()) };
+    let Some(inquiry) = find_awaited(services, workflow).await? else { return Ok(()) };
     Err(DomainError::Invalid(format!(
         "The workflow stays paused because it is waiting for inquiry {inquiry}. Respond to the inquiry, or cancel the \
          workflow."
@@ -65,7 +66,7 @@ fn apply_requested_status(
     user: &str,
     now: Timestamp,
 ) -> Result<bool> {
-    if execution.runner_type == approval::RUNNER && to != Status::Canceled {
+    if execution.runner_type == kinds::APPROVAL && to != Status::Canceled {
         return Err(rejected("An approval can only be approved, rejected or canceled."));
     }
     let from = execution.status;
@@ -137,4 +138,29 @@ fn mark_status(execution: &mut Execution, to: Status, now: Timestamp) -> Result<
 
 fn rejected(reason: &str) -> DomainError {
     DomainError::Invalid(format!("Failed updating execution. {reason}"))
+}
+
+/// Maximum number of workflows on each level that are searched for an inquiry.
+const MAX_SEARCHED_WORKFLOWS: u64 = 100;
+
+/// Returns an inquiry for which a paused workflow waits: one of its tasks, or a task of a paused workflow below it.
+pub async fn find_awaited(services: &Services, workflow: &Execution) -> Result<Option<Id>> {
+    if workflow.status != Status::Paused {
+        return Ok(None);
+    }
+    let mut level = vec![workflow.id.into()];
+    for _ in 0..services.settings.max_workflow_depth {
+        let children = |status: Status| {
+            Query::filter(Condition::In("parent", level.clone())).and(Condition::Eq("status", status.into()))
+        };
+        let (pending, paused) = (children(Status::Pending), children(Status::Paused).limit(MAX_SEARCHED_WORKFLOWS));
+        if let Some(inquiry) = services.store.find_first::<Execution>(&pending).await? {
+            return Ok(Some(inquiry.id));
+        }
+        level = services.store.ids(Execution::COLLECTION, &paused).await?.into_iter().map(Into::into).collect();
+        if level.is_empty() {
+            break;
+        }
+    }
+    Ok(None)
 }

@@ -6,7 +6,8 @@ use store::StoreExt;
 
 use super::cancel::{Cancellation, root_of};
 use super::{pause, steering};
-use crate::executions::record::ancestors::{ancestors, is_in_cleanup};
+use crate::executions::basis::purpose::is_in_cleanup;
+use crate::executions::record::ancestors::ancestors;
 use crate::executions::record::results::StoredResult;
 use crate::executions::{Requester, StoredExecution};
 use crate::{Denial, DomainError, Feature, Result, Services};

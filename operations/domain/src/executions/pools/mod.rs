@@ -3,16 +3,14 @@
 //! An execution gets its pool when it is requested, and keeps it. The bus delivers it to a node of that pool, and the
 //! runner checks the pool again before it claims the execution.
 
-mod choice;
-mod template;
+pub(crate) mod template;
 
 use model::{Execution, Pool, PoolName, Resource, Status, Timestamp};
 use store::{Condition, Query, StoreError, StoreExt};
 
 use crate::executions::record::unfinished;
 use crate::{DomainError, Feature, Result, Services};
-pub use choice::sensor_pool;
-pub(crate) use choice::{PoolRequest, choose};
+pub use template::sensor_pool;
 
 /// Maximum number of executions that are counted for each pool and status.
 const MAX_COUNT: u64 = 100_000;
@@ -104,7 +102,7 @@ pub async fn state(services: &Services, pool: &PoolName) -> Result<PoolState, St
     Ok(PoolState { nodes, waiting: queued + due, running })
 }
 
-fn parse(name: &str) -> Result<PoolName> {
+pub(crate) fn parse(name: &str) -> Result<PoolName> {
     name.parse().map_err(|error| invalid(format!("Invalid pool \"{name:.100}\": {error}.")))
 }
 

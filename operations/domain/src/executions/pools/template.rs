@@ -1,17 +1,18 @@
 //! Templates that yield the name of a pool. The name is shown to users, so they read no secrets.
 
-use model::{JsonMap, OwnedPrincipal, PoolName};
+use model::{JsonMap, OwnedPrincipal, PoolName, Principal, SensorType};
 
 use super::{invalid, parse};
+use crate::access::acting::principal_of_pack;
 use crate::datastore::DatastoreCaller;
+use crate::rendering::fixed_settings::PackSettings;
 use crate::rendering::pack_config::limited_config_context;
-use crate::{Result, Services, rendering};
+use crate::{Denial, Result, Services, rendering};
 
-pub(super) struct PoolTemplate<'a> {
+pub(crate) struct PoolTemplate<'a> {
     pub text: &'a str,
-    /// The pack whose configuration it reads.
-    pub pack: &'a str,
-    pub user: &'a str,
+    pub settings: PackSettings<'a>,
+    pub user: Principal<'a>,
     /// Set if missing keys are errors.
     pub requires_keys: bool,
     /// Its authors whom roles limit.
@@ -20,9 +21,9 @@ pub(super) struct PoolTemplate<'a> {
 
 impl PoolTemplate<'_> {
     pub async fn render(self, services: &Services, mut vars: JsonMap) -> Result<PoolName> {
-        let Self { text, pack, user, requires_keys, authors } = self;
+        let Self { text, settings, user, requires_keys, authors } = self;
         if expr::may_read(text, "config_context") {
-            let config = limited_config_context(services, pack, user, authors).await?;
+            let config = limited_config_context(services, settings, user, authors).await?;
             vars.insert("config_context".to_owned(), config.into());
         }
         let reader = DatastoreCaller { user, trusted: false };
@@ -39,4 +40,23 @@ impl PoolTemplate<'_> {
             Err(error) => Err(failure(&error.to_string())),
         }
     }
+}
+
+/// Returns the pool of a sensor: its own, else that of its pack.
+pub async fn sensor_pool(services: &Services, sensor: &SensorType) -> Result<PoolName> {
+    let of_pack = services.catalog.pack_pool(&sensor.pack).await?;
+    let Some(text) = sensor.pool.as_ref().or(of_pack.as_ref()) else { return Ok(PoolName::default()) };
+    let team = principal_of_pack(services, &sensor.pack).await?;
+    let user = team.as_ref().map_or(services.system_user(), OwnedPrincipal::as_principal);
+    let requires_keys = services.catalog.behavior(&sensor.pack).await?.requires_keys;
+    let template =
+        PoolTemplate { text, settings: PackSettings::current(&sensor.pack), user, requires_keys, authors: &[] };
+    let pool = Box::pin(template.render(services, JsonMap::new())).await?;
+    if let (Some(rights), Some(user)) = (services.rbac.rights(), team)
+        && !pool.is_default()
+        && !rights.can_use_pool(user.as_principal(), &pool).await?
+    {
+        return Err(Denial::Pool { user: user.to_string(), pool }.into());
+    }
+    Ok(pool)
 }

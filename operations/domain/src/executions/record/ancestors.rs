@@ -1,9 +1,10 @@
 //! The workflows above an execution.
 
 use model::execution::{CancelMode, PauseOrigin};
-use model::{Execution, Id, Resource, Status};
+use model::{Execution, Id, Resource, Status, Versioned};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+use store::StoreExt;
 
 use crate::{Result, Services};
 
@@ -73,19 +74,13 @@ impl Ancestor {
         self.context.cancelled_by.as_deref().filter(|_| self.is_stopped())
     }
 
-    const fn is_cleanup_task(&self) -> bool {
+    pub const fn is_cleanup_task(&self) -> bool {
         self.context.orquesta.cleanup.is_some()
     }
 
     pub fn is_paused_by_user(&self) -> bool {
         self.pause == Some(PauseOrigin::User)
     }
-}
-
-/// Returns `true` for a cleanup task, and for everything below one.
-pub async fn is_in_cleanup(services: &Services, execution: &Execution) -> Result<bool> {
-    Ok(execution.is_cleanup_task()
-        || ancestors(services, execution.parent).await?.iter().any(Ancestor::is_cleanup_task))
 }
 
 /// Returns the outermost of a task's ancestors to whose cleanup it belongs.
@@ -125,4 +120,25 @@ pub(crate) async fn ancestors(services: &Services, mut parent: Option<Id>) -> Re
         found.push(ancestor);
     }
     Ok(found)
+}
+
+/// Maximum length of a chain of re-runs that is followed back to the first execution.
+const MAX_RERUN_CHAIN: usize = 1_000;
+
+/// Returns an execution, the one whose workflow it continued, and so on.
+pub async fn generations(services: &Services, execution: Id) -> Result<Vec<Versioned<Execution>>> {
+    let (mut generations, mut next) = (Vec::new(), Some(execution));
+    while let Some(id) = next.take().filter(|_| generations.len() < MAX_RERUN_CHAIN) {
+        if let Some(found) = services.store.read::<Execution>(id).await? {
+            next = found.continued();
+            generations.push(found);
+        }
+    }
+    Ok(generations)
+}
+
+/// Returns the workflow that an execution represents, or represented before it was re-run.
+pub async fn workflow_behind(services: &Services, execution: Id) -> Result<Option<Id>> {
+    let first = generations(services, execution).await?.pop();
+    Ok(first.filter(|first| first.continued().is_none()).map(|first| first.workflow_id()))
 }

@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::inherited_secrets::InheritedSecrets;
+use super::mask;
 use super::update::update;
-use crate::executions::show::mask;
 use crate::secrets::external_secrets::Placeholder;
 use crate::secrets::hidden_parts::HiddenParts;
 use crate::secrets::masking::{Masker, SecretTexts};

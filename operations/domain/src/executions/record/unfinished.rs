@@ -3,25 +3,23 @@
 //! | need | of | until |
 //! |---|---|---|
 //! | [permits](needing_permits) | an execution | it completes |
-//! | [its rule's key](needing_key) | an execution | it completes, and a policy's retry has taken its place |
+//! | [its rule's key](crate::executions::run::rule_keys::needing_key) | an execution | it completes, and a policy's retry has taken its place |
 //! | [its pack's files](needing_pack_files) | an action that runs code | it completes |
 //! | [its pack's revision](workflows) | a workflow | it completes |
 //! | [its record](finished) | an execution | everything that follows its completion is done |
 //! | [the records of its tasks](needing_tasks) | an execution | it and all workflows above it are old enough to be deleted |
-//! | [its trigger instance](awaited_events) | an event in a window or a queue | it fires or is dropped |
+//! | [its trigger instance](crate::executions::run::rule_keys::awaited_events) | an event in a window or a queue | it fires or is dropped |
 
 use std::collections::HashSet;
 
-use model::{Execution, Id, Key, Resource, RuleKey, Status, Timestamp, WorkflowLanguage};
-use store::{Condition, Order, Query, StoreError, StoreExt};
+use model::{Execution, Id, Key, Resource, Status, Timestamp, WorkflowLanguage};
+use store::{Condition, Order, Query, StoreError};
 
-use crate::executions::run::retry_policy;
-use crate::executions::run::rule_keys::waiting_events;
-use crate::executions::wait::{inquiry, waits};
+use super::kinds;
 use crate::{Feature, Services};
 
 /// Number of ids in a condition, and of documents in a page.
-const PAGE_SIZE: usize = 500;
+pub(crate) const PAGE_SIZE: usize = 500;
 
 /// Statuses of executions that may start as soon as there is a runner for them.
 pub const QUEUED: [Status; 2] = [Status::Requested, Status::Scheduled];
@@ -66,7 +64,7 @@ pub fn able_to_clean_up() -> Query {
 
 /// Returns the query for executions that may read the files of their packs. Workflows, inquiries and waits read none.
 pub fn needing_pack_files() -> Query {
-    let waiting = WorkflowLanguage::all_runner_types().chain(inquiry::RUNNERS).chain([waits::RUNNER]);
+    let waiting = WorkflowLanguage::all_runner_types().chain([kinds::INQUIRY, kinds::APPROVAL, kinds::WAIT]);
     waiting.fold(with_status(statuses()), |query, runner| query.and(Condition::Ne("runner", runner.into())))
 }
 
@@ -80,30 +78,6 @@ pub async fn needing_permits(services: &Services, executions: &[Id]) -> Result<H
         found.extend(services.store.ids(Execution::COLLECTION, &query).await?);
     }
     Ok(found)
-}
-
-/// Returns those of the executions that count for `while_running` and `cancel_when`.
-pub async fn needing_key(services: &Services, executions: &[Id]) -> Result<HashSet<Id>, StoreError> {
-    let mut found = needing_permits(services, executions).await?;
-    let completed: Vec<Id> = executions.iter().copied().filter(|id| !found.contains(id)).collect();
-    for ids in completed.chunks(PAGE_SIZE) {
-        let (query, mut after) = (Query::filter(Condition::IdIn(ids.to_vec())), None);
-        while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
-            for execution in page {
-                found.extend(continues(services, &execution).await?.then_some(execution.id));
-            }
-        }
-    }
-    Ok(found)
-}
-
-/// Returns `true` if the execution hasn't completed, or if a policy is about to retry it.
-pub async fn continues(services: &Services, execution: &Execution) -> Result<bool, StoreError> {
-    if !execution.status.is_completed() {
-        return Ok(true);
-    }
-    let policies = services.catalog.policies_of(&execution.action).await?;
-    Ok(execution.postrun_pending && policies.iter().any(|policy| retry_policy::next_retry(policy, execution).is_some()))
 }
 
 /// Returns the executions that had started but not ended at a time, and all workflows below them. Re-runs and renewed
@@ -124,16 +98,6 @@ pub async fn needing_tasks(services: &Services, before: Timestamp) -> Result<Has
         unvisited.extend(
             services.store.ids(Execution::COLLECTION, &below).await?.into_iter().filter(|id| found.insert(*id)),
         );
-    }
-    Ok(found)
-}
-
-/// Returns the trigger instances from before a time that rules will read when they fire.
-pub async fn awaited_events(services: &Services, before: Timestamp) -> Result<HashSet<Id>, StoreError> {
-    let (query, mut after, mut found) = (Query::all().limit(PAGE_SIZE as u64), None, HashSet::new());
-    while let Some(page) = services.store.next_page::<RuleKey>(query.clone(), &mut after).await? {
-        let events = page.iter().flat_map(|key| waiting_events(&key.state));
-        found.extend(events.filter(|event| event.occurred_at < before).map(|event| event.instance));
     }
     Ok(found)
 }

@@ -8,8 +8,8 @@ use model::{Execution, GrantedPermit, Id, Permit, ResultValue, Status, Timestamp
 use serde_json::{Value, json};
 use store::{Batch, StoreError, StoreExt};
 
+use super::{large, results};
 use crate::executions::StoredExecution;
-use crate::executions::record::{large, results};
 use crate::{DomainError, Result, Services};
 
 /// Reads an execution, applies `change`, stores it with a compare-and-set and publishes it; starts again after a
@@ -178,4 +178,19 @@ pub(crate) fn set_result(execution: &mut Execution, result: Value) {
 /// Sets the result of an execution that failed without a runner's outcome.
 pub fn set_error(execution: &mut Execution, error: &str) {
     set_result(execution, json!({"error": error, "traceback": ""}));
+}
+
+/// Start of the error of an execution that is no longer admitted.
+pub(crate) const NOT_STARTED: &str = "Not started. ";
+
+/// Fails an execution, unless it has started.
+pub(crate) async fn refuse(services: &Services, id: Id, error: &str) -> Result<()> {
+    let refused = update(services, id, |execution, now| {
+        if !execution.status.is_unclaimed() {
+            return Ok(false);
+        }
+        set_error(execution, error);
+        advance(execution, Status::Failed, now).map(|()| true)
+    });
+    refused.await.map(drop)
 }

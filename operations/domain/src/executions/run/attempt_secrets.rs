@@ -8,11 +8,11 @@ use pycompat::shell;
 use secret_source::SecretReference;
 use serde_json::Value;
 
-use crate::executions::admit::authorship::limited_authors_of_defaults;
-use crate::executions::admit::deferred_defaults::DeferredDefaults;
-use crate::executions::admit::settings;
+use crate::executions::basis::Basis;
+use crate::executions::basis::deferred_defaults::DeferredDefaults;
 use crate::executions::record::secrets::{self, ExecutionSecrets};
 use crate::executions::update;
+use crate::rendering::authorship::limited_authors_of_defaults;
 use crate::rendering::pack_config::config_references;
 use crate::secrets::external_secrets::placeholder::{Placeholder, find_use, placeholders_in, random_text};
 use crate::secrets::external_secrets::values::{
@@ -44,8 +44,8 @@ impl AttemptSecrets {
         reads_config: bool,
     ) -> Result<Self, FetchError> {
         let pack = &plan.action.pack;
-        let fixed = settings::for_start(services, execution).await?;
-        let deferred = fixed.clone().apply(DeferredDefaults::of_execution(services, plan, execution)).await?;
+        let fixed = Basis::of(services, execution).await?.settings(services).await?;
+        let deferred = Box::pin(DeferredDefaults::of_execution(services, plan, &fixed, execution)).await?;
         let mut references = deferred.own_references(plan)?;
         if !references.is_empty()
             && let Some(author) = limited_authors_of_defaults(services, &plan.action).await?.first()
@@ -54,7 +54,7 @@ impl AttemptSecrets {
         }
         references.extend(deferred.config_references()?);
         if reads_config {
-            references.extend(fixed.apply(config_references(services, pack)).await?);
+            references.extend(Box::pin(config_references(services, fixed.of(pack))).await?);
         }
         if !references.is_empty() {
             services.require(Feature::SECRET_REFERENCES)?;

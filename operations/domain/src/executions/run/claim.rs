@@ -6,12 +6,12 @@ use model::execution::context::{Field, TaskLink};
 use model::{Claim, Execution, Id, RunnerInfo, Status, Teams, Timestamp, Versioned};
 use serde_json::{Value, json};
 
-use super::completion_triggers::reports_failure;
-use super::post_run::needs_post_run;
 use crate::access::acting::{follow_pack, join_team, joined_team};
 use crate::executions::StoredExecution;
 use crate::executions::record::update::{advance, require_attempt, set_result, update, update_known};
-use crate::executions::wait::start_check::require_startable;
+use crate::executions::report::completion_triggers::reports_failure;
+use crate::executions::report::follow_up::needs_post_run;
+use crate::executions::start::require_startable;
 use crate::{DomainError, Result, Services};
 
 /// Claims an execution for a runner. One compare-and-set changes its status from requested, delayed or scheduled to

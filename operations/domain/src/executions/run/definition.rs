@@ -1,69 +1,20 @@
-//! The action and runner type of an execution, as they were when it was requested.
+//! The parameters and the result of an attempt, as its action defines them.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
-use expr::params::{FinalParameters, GivenParameters, ParamError, needs_context, render_final_with_durations};
-use model::{Action, Execution, Json, Object, Status};
+use expr::params::FinalParameters;
+use model::{Execution, Json, Object, Status};
 use serde_json::{Value, json};
 
-use crate::datastore::DatastoreCaller;
-use crate::executions::admit::authorship::limited_authors_of_defaults;
-use crate::executions::admit::deferred_defaults::DeferredDefaults;
-use crate::executions::admit::{restricted, secret_defaults, settings};
-use crate::executions::record::secrets;
-use crate::executions::run::attempt_secrets::AttemptSecrets;
-use crate::executions::show::mask;
-use crate::rendering::pack_config::{config_context, config_secrets, limited_config_context};
-use crate::rendering::plain_data;
+use super::attempt_secrets::AttemptSecrets;
+use crate::executions::admit::restricted;
+use crate::executions::record::{mask, secrets};
 use crate::secrets::declared::can_mark;
-use crate::secrets::external_secrets::SecretValues;
 use crate::secrets::masking::SecretTexts;
 use crate::services::catalog::Plan;
-use crate::{DomainError, Result, Services, rendering};
+use crate::{Result, Services};
 
 impl Plan {
-    /// Returns the plan of an execution.
-    ///
-    /// # Errors
-    ///
-    /// The store's errors, or [`DomainError::Invalid`] if the action or its runner type no longer exists.
-    pub async fn of_execution(services: &Services, execution: &Execution) -> Result<Arc<Self>> {
-        let catalog = &services.catalog;
-        let plan = catalog.plan(&execution.action).await?;
-        if let Some(plan) = plan.filter(|plan| plan.action_snapshot.id == execution.action_snapshot) {
-            return Ok(plan);
-        }
-        let invalid = |text: String| DomainError::Invalid(text);
-        let snapshot = catalog.snapshot(execution.action_snapshot).await?;
-        let snapshot = snapshot.ok_or_else(|| invalid(format!("Action \"{}\" no longer exists.", execution.action)))?;
-        let action: Action = serde_json::from_value(snapshot.body.clone())
-            .map_err(|error| invalid(format!("Action \"{}\" can't be read: {error}", execution.action)))?;
-        let runner = catalog.runner_type(&action.runner_type).await?;
-        let runner = runner.ok_or_else(|| invalid(format!("RunnerType {} is not found.", action.runner_type)))?;
-        Ok(Arc::new(Self::new(Arc::new(action), runner)))
-    }
-
-    /// Returns the effective parameters: with the defaults of action and runner, rendered and converted to their types.
-    /// Defaults that need an external secret are left out.
-    ///
-    /// # Errors
-    ///
-    /// The store's errors. The inner error says what is wrong with the parameters.
-    pub async fn final_parameters(
-        &self,
-        services: &Services,
-        execution: &Execution,
-    ) -> Result<Result<FinalParameters, ParamError>> {
-        let given = match secrets::parameters(services, execution) {
-            Ok(given) => given,
-            Err(error) => return Ok(Err(ParamError::Invalid(error.to_string()))),
-        };
-        let fixed = settings::for_start(services, execution).await?;
-        let schemas = fixed.apply(DeferredDefaults::find(services, self, &given)).await?.other_schemas(self);
-        Ok(self.render(services, execution, &schemas, given, &SecretValues::default()).await?.0)
-    }
-
     /// Like [`final_parameters`](Self::final_parameters), with external secrets, and with `paths` in place of the
     /// parameters that name files. Also returns what defaults have decrypted.
     pub async fn attempt_parameters(
@@ -86,61 +37,6 @@ impl Plan {
             Box::pin(restricted::require_values(services, self, execution, &parameters)).await?;
         }
         Ok((parameters, decrypted))
-    }
-
-    async fn render(
-        &self,
-        services: &Services,
-        execution: &Execution,
-        action: &Object,
-        mut given: Cow<'_, Object>,
-        external: &SecretValues,
-    ) -> Result<(Result<FinalParameters, ParamError>, SecretTexts)> {
-        let runner = &self.runner.runner_parameters;
-        if runner.is_empty() && action.is_empty() && given.is_empty() {
-            return Ok((Ok(FinalParameters::default()), SecretTexts::default()));
-        }
-        let team = execution.context.team_principal();
-        let user = team.as_deref().or(execution.user()).unwrap_or(&services.settings.system_user);
-        let authors = limited_authors_of_defaults(services, &self.action).await?;
-        let (pack, mut config) = (&self.action.pack, Object::new());
-        if self.wants_config {
-            let fixed = settings::for_start(services, execution).await?;
-            config = match authors.is_empty() {
-                true => fixed.apply(config_context(services, pack, user, external)).await?,
-                false => fixed.apply(limited_config_context(services, pack, user, &authors)).await?,
-            };
-            secret_defaults::refresh(services, execution, &config, &mut given)?;
-        }
-        let mut plain = Object::new();
-        if let Cow::Owned(given) = &mut given {
-            plain = plain_data::take(plain_data::names([action, runner], GivenParameters::new(given, true)), given);
-        }
-        let given = &*given;
-        // They may have been rotated since the admission.
-        let of_config = match config.is_empty() {
-            true => SecretTexts::default(),
-            false => Box::pin(config_secrets(services, &self.action.pack, &config)).await?,
-        };
-        let mut vars = Object::new();
-        if needs_context([action, runner], GivenParameters::new(given, true)) {
-            vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));
-        }
-        vars.insert("config_context".to_owned(), Value::Object(config));
-        let key_user = team.as_deref().or(execution.datastore_user()).unwrap_or(user);
-        let render = |context: &expr::Context<'_>| {
-            context.requiring_keys(execution.behavior.requires_keys, |context| {
-                render_final_with_durations([action, runner], given, &self.durations(), context)
-            })
-        };
-        let reader = DatastoreCaller { user: key_user, trusted: false };
-        let (mut rendered, mut texts) =
-            Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await?;
-        if let Ok(rendered) = &mut rendered {
-            rendered.action.extend(plain);
-        }
-        texts.extend(&of_config);
-        Ok((rendered, texts))
     }
 
     /// Returns the values of secret parameters, except defaults, which everybody can read in the action's metadata.

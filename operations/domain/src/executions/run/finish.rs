@@ -4,13 +4,13 @@ use model::execution::remote_work::hosts_in;
 use model::{Execution, Json, Object, ResultValue, Status, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 
-use super::completion_triggers::reports_failure;
-use super::post_run::needs_post_run;
 use super::remote_work;
 use crate::executions::StoredExecution;
 use crate::executions::record::results::{StoredResult, store_result};
 use crate::executions::record::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
 use crate::executions::record::update::{advance, require_attempt, update_known};
+use crate::executions::report::completion_triggers::reports_failure;
+use crate::executions::report::follow_up::needs_post_run;
 use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};
 

@@ -2,8 +2,8 @@
 
 pub mod attempt_secrets;
 pub mod claim;
-pub(crate) mod completion_triggers;
 pub(crate) mod definition;
+mod direct_claim;
 pub mod external;
 pub mod finish;
 mod job_reruns;
@@ -11,7 +11,7 @@ pub mod output;
 pub mod post_run;
 pub mod remote_work;
 pub(crate) mod retry_policy;
-pub(crate) mod rule_keys;
+pub mod rule_keys;
 pub(crate) mod running_claims;
 pub mod workflow_config;
 pub mod workflows;

@@ -13,7 +13,6 @@ use serde_json::{Value, json};
 use store::StoreExt;
 
 use crate::executions::record::update::{require_attempt, set_result, update};
-use crate::executions::show::view;
 use crate::{DomainError, Result, Services};
 
 /// Time that a runner has to end the processes of a lost attempt.
@@ -84,12 +83,6 @@ pub fn name_hosts(execution: &mut Execution) {
     };
     result[HOSTS_FIELD] = json!(hosts);
     set_result(execution, result);
-}
-
-/// Returns an execution's unconfirmed hosts, with its secrets masked.
-pub async fn shown_hosts(services: &Services, execution: &Execution) -> Result<BTreeSet<String>> {
-    let hosts = view::mask_values(services, execution, json!(execution.unconfirmed_hosts())).await?;
-    Ok(serde_json::from_value(hosts).unwrap_or_default())
 }
 
 /// Adds a completed task's unconfirmed hosts to its workflow's. May be repeated.

@@ -4,8 +4,8 @@ use model::execution::context::{Field, RetryState};
 use model::{Execution, ExecutionContext, Policy, Status};
 use serde_json::Value;
 
-use super::completion_triggers::follower_id;
 use crate::executions::admit::{AdmittedExecution, Retry, admit};
+use crate::executions::report::completion_triggers::follower_id;
 use crate::{DomainError, Result, Services};
 
 pub const RETRY_POLICY: &str = "action.retry";
@@ -41,7 +41,7 @@ pub(crate) fn next_retry(policy: &Policy, execution: &Execution) -> Option<u64> 
     let names_parent = parent.is_present() && !parent.as_deref().is_some_and(ExecutionContext::is_empty);
     let has_parent = execution.parent.is_some() || names_parent;
     // An execution that wasn't approved has run nothing, and would only ask again.
-    let was_refused = crate::executions::wait::approval::was_refused(execution)
+    let was_refused = crate::executions::record::kinds::was_refused(execution)
         || (execution.continued().is_some() && !execution.context.server.workflow_execution.is_present());
     let parameters = &policy.parameters;
     let applies = policy.policy_type == RETRY_POLICY

@@ -1,11 +1,15 @@
 //! The flow-control keys of rules, as far as executions read and change them.
 
-use model::execution::KeyLink;
-use model::rule::key::{ActiveExecution, Crowd, EventRef, KeyState, Window};
-use model::{Execution, Id, RuleKey, Status, Versioned};
+use std::collections::HashSet;
+
+use model::rule::key::{ActiveExecution, EventRef, KeyState, Window};
+use model::{Execution, Id, RuleKey, Status, Timestamp, Versioned};
 use store::{Condition, Query, StoreError, StoreExt};
 
+use super::retry_policy;
 use crate::executions::AdmittedExecution;
+use crate::executions::record::rule_key::read;
+use crate::executions::record::unfinished::{PAGE_SIZE, needing_permits};
 use crate::{Result, Services};
 
 /// Returns the key of a completed execution with its retries in its place, and due for a check; `None` if no key changes.
@@ -36,22 +40,6 @@ pub(crate) async fn hand_over(
     Ok((ended.is_some() || unused_window.is_some()).then_some(key))
 }
 
-/// Returns the uid of the key's rule, if it has decided to cancel the execution.
-pub(crate) async fn canceling_rule(services: &Services, link: KeyLink) -> Result<Option<String>> {
-    let may_cancel = Condition::Ne("crowd", Crowd::Running.as_str().into());
-    let Some(key) = read(services, link.key, Some(may_cancel)).await? else { return Ok(None) };
-    let is_canceled = key.state.active.iter().any(|active| active.id == link.execution && active.is_canceled);
-    Ok(is_canceled.then_some(key.doc.rule.uid))
-}
-
-async fn read(services: &Services, id: Id, condition: Option<Condition>) -> Result<Option<Versioned<RuleKey>>> {
-    let query = condition.into_iter().fold(Query::filter(Condition::IdIn(vec![id])), Query::and);
-    match services.store.find_first::<RuleKey>(&query).await {
-        Err(StoreError::Corrupt { .. }) => Ok(None),
-        found => Ok(found?),
-    }
-}
-
 /// Returns `true` if a policy canceled the execution before it started. Users and rules leave their names.
 fn is_refused(execution: &Execution) -> bool {
     execution.status == Status::Canceled && execution.attempt == 0 && !execution.context.cancelled_by.is_present()
@@ -68,4 +56,38 @@ pub(crate) fn waiting_events(state: &KeyState) -> impl Iterator<Item = EventRef>
     firings
         .flat_map(|firing| firing.earlier.iter().copied().chain([firing.last]))
         .chain(counted.iter().map(|seen| seen.event))
+}
+
+/// Returns those of the executions that count for `while_running` and `cancel_when`.
+pub async fn needing_key(services: &Services, executions: &[Id]) -> Result<HashSet<Id>, StoreError> {
+    let mut found = needing_permits(services, executions).await?;
+    let completed: Vec<Id> = executions.iter().copied().filter(|id| !found.contains(id)).collect();
+    for ids in completed.chunks(PAGE_SIZE) {
+        let (query, mut after) = (Query::filter(Condition::IdIn(ids.to_vec())), None);
+        while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+            for execution in page {
+                found.extend(continues(services, &execution).await?.then_some(execution.id));
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// Returns `true` if the execution hasn't completed, or if a policy is about to retry it.
+pub async fn continues(services: &Services, execution: &Execution) -> Result<bool, StoreError> {
+    if !execution.status.is_completed() {
+        return Ok(true);
+    }
+    let policies = services.catalog.policies_of(&execution.action).await?;
+    Ok(execution.postrun_pending && policies.iter().any(|policy| retry_policy::next_retry(policy, execution).is_some()))
+}
+
+/// Returns the trigger instances from before a time that rules will read when they fire.
+pub async fn awaited_events(services: &Services, before: Timestamp) -> Result<HashSet<Id>, StoreError> {
+    let (query, mut after, mut found) = (Query::all().limit(PAGE_SIZE as u64), None, HashSet::new());
+    while let Some(page) = services.store.next_page::<RuleKey>(query.clone(), &mut after).await? {
+        let events = page.iter().flat_map(|key| waiting_events(&key.state));
+        found.extend(events.filter(|event| event.occurred_at < before).map(|event| event.instance));
+    }
+    Ok(found)
 }

@@ -3,9 +3,10 @@
 use model::{Execution, Id, Object, OwnedPrincipal};
 use store::StoreExt;
 
+use super::attempt_secrets::placeholders_for;
 use crate::executions::admit::settings;
 use crate::executions::record::secrets::store_texts;
-use crate::executions::run::attempt_secrets::placeholders_for;
+use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::{
     config_references, config_secrets, limited_config_context, pack_config_with, reads_secrets, without_unset,
 };
@@ -13,15 +14,20 @@ use crate::{Result, Services};
 
 /// Returns the configuration for a workflow, and masks its secrets in the execution from now on. `authors` are those whom
 /// roles limit.
-pub async fn workflow_config(services: &Services, workflow: &Execution, authors: &[OwnedPrincipal]) -> Result<Object> {
+pub async fn workflow_config(
+    services: &Services,
+    workflow: &Execution,
+    fixed: &FixedSettings,
+    authors: &[OwnedPrincipal],
+) -> Result<Object> {
     let pack = workflow.action.split('.').next().unwrap_or_default();
-    let team = workflow.context.team_principal();
-    let user = team.as_deref().or(workflow.user()).unwrap_or(&services.settings.system_user);
+    let user = workflow.context.principal().unwrap_or(services.system_user());
     if !reads_secrets(services, pack, authors).await? {
-        return limited_config_context(services, pack, user, authors).await;
+        return limited_config_context(services, fixed.of(pack), user, authors).await;
     }
-    let external = placeholders_for(services, workflow.id, pack, &config_references(services, pack).await?).await?;
-    let config = pack_config_with(services, pack, user, &external).await?;
+    let external =
+        placeholders_for(services, workflow.id, pack, &config_references(services, fixed.of(pack)).await?).await?;
+    let config = pack_config_with(services, fixed.of(pack), user, &external).await?;
     store_texts(services, workflow.id, &config_secrets(services, pack, &config).await?).await?;
     Ok(without_unset(config, workflow.behavior))
 }
@@ -41,5 +47,5 @@ pub async fn config_for_tasks(
         services.store.insert_or_ignore(&**new).await?;
         services.catalog.snapshot_stored(new);
     }
-    Ok((fixed.apply(workflow_config(services, workflow, authors)).await?, snapshot.map(|snapshot| snapshot.id)))
+    Ok((Box::pin(workflow_config(services, workflow, &fixed, authors)).await?, snapshot.map(|snapshot| snapshot.id)))
 }

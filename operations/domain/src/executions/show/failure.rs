@@ -6,7 +6,6 @@ use model::{Execution, Json, ResultValue, Status};
 use serde_json::{Value, json};
 
 use super::{fault, view};
-use crate::executions::admit::used_settings::MIXED_SETTINGS;
 use crate::executions::update;
 use crate::{DomainError, Result, Services};
 
@@ -120,3 +119,6 @@ fn canceling_policy(canceled: &Execution) -> Option<&str> {
         _ => canceled.hidden_failure.as_ref()?.policy.as_deref(),
     }
 }
+
+/// Member of an error's `data` that names the pack.
+pub(crate) const MIXED_SETTINGS: &str = "mixed_settings";

@@ -4,7 +4,6 @@ mod error_line;
 pub mod failure;
 pub mod fault;
 pub mod file_names;
-pub mod mask;
 pub(crate) mod output_tail;
 pub mod stored_text;
 pub mod view;

@@ -14,7 +14,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use store::Document;
 
-use super::mask::{hideable_parameters, may_hide_result};
+use crate::executions::record::mask::{hideable_parameters, may_hide_result};
 use crate::{Result, Services};
 
 /// Parsing a larger document would block the thread.

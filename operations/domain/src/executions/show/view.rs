@@ -1,5 +1,6 @@
 //! Executions as the API and the stream show them.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use api::executions::{Execution as ShownExecution, ExecutionParameters, LiveAction, RunnerInfo, Verbatim};
@@ -9,8 +10,8 @@ use serde_json::{Value, json};
 use store::chunks::corrupt;
 use store::{Order, Query};
 
-use crate::executions::admit::draft;
-use crate::executions::show::mask::ExecutionMask;
+use crate::executions::record::draft;
+use crate::executions::record::mask::ExecutionMask;
 use crate::secrets::masking::Masker;
 use crate::{Result, Services};
 
@@ -239,4 +240,10 @@ fn log(execution: &Execution, fresh: bool) -> Vec<StatusChange> {
         StatusChange { timestamp, status: entry.status }
     });
     entries.collect()
+}
+
+/// Returns an execution's unconfirmed hosts, with its secrets masked.
+pub async fn shown_hosts(services: &Services, execution: &Execution) -> Result<BTreeSet<String>> {
+    let hosts = mask_values(services, execution, json!(execution.unconfirmed_hosts())).await?;
+    Ok(serde_json::from_value(hosts).unwrap_or_default())
 }

@@ -8,11 +8,12 @@ use serde_json::{Value, json};
 
 use super::inquiry;
 use crate::executions::control::cancel::is_below_stopped_workflow;
+use crate::executions::record::kinds;
 use crate::executions::show::view;
 use crate::{DomainError, Result, Services};
 
 /// Runner type of approvals.
-pub const RUNNER: &str = "approval";
+pub const RUNNER: &str = kinds::APPROVAL;
 /// The `error` in the result of an approval that has expired.
 pub const EXPIRED: &str = "Expired without a decision";
 /// Start of the `error` of one that was rejected.
@@ -68,16 +69,6 @@ pub(crate) fn approver(execution: &Execution) -> Option<String> {
 /// Returns `true` if the user has asked for the work that an approval guards.
 pub fn is_requester(execution: &Execution, user: &str) -> bool {
     requesters(execution).any(|requester| requester == user)
-}
-
-/// Returns `true` for an approval that Squall has put in front of other work, as opposed to a task or a request.
-pub fn is_guard(execution: &Execution) -> bool {
-    execution.runner_type == RUNNER && execution.parent.is_some() && execution.workflow_execution.is_none()
-}
-
-/// Returns `true` if an execution has failed without an approval in front of it.
-pub fn was_refused(guarded: &Execution) -> bool {
-    guarded.status.is_failed() && !guarded.awaited_approvals.is_empty()
 }
 
 /// Completes a waiting approval: it succeeds if approved, and fails if rejected. Fails with [`DomainError::Superseded`] if

@@ -7,8 +7,8 @@ use model::runner::{Capabilities, Effect};
 use model::time::window::Window;
 use model::{Execution, NamePattern, Policy, texts};
 
-use crate::executions::admit::draft;
 use crate::executions::record::ancestors::{ancestors, cleaning_workflow};
+use crate::executions::record::draft;
 use crate::triggers::ownership::INQUIRY_TRIGGER;
 use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REDUNDANCY_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER};
 use crate::{Result, Services};

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use api::inquiries::Approval;
-use model::{Execution, Id, Object, Resource, ResultValue, Status, Timestamp, Versioned, texts};
+use model::{Execution, Id, Object, ResultValue, Status, Timestamp, Versioned, texts};
 use serde_json::{Number, Value};
-use store::{Condition, Query, StoreExt};
 
 use super::approval;
 use super::approval_events::{remind, reminder_times};
@@ -13,21 +12,20 @@ use crate::executions::StoredExecution;
 use crate::executions::control::cancel::{cancel_workflows_between, is_below_stopped_workflow, root_of};
 use crate::executions::record::secrets::store_texts;
 use crate::executions::record::update::{advance, require_attempt, set_result, update};
-use crate::executions::run::completion_triggers::reports_failure;
-use crate::executions::run::post_run::needs_post_run;
-use crate::executions::show::{mask, view};
+use crate::executions::record::{kinds, mask};
+use crate::executions::report::completion_triggers::reports_failure;
+use crate::executions::report::follow_up::needs_post_run;
+use crate::executions::show::view;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result, Services};
 
 /// Runner type of inquiries with a schema of their own.
-pub const RUNNER: &str = "inquirer";
+pub const RUNNER: &str = kinds::INQUIRY;
 /// Runner types of all inquiries.
 pub const RUNNERS: [&str; 2] = [RUNNER, approval::RUNNER];
 
 /// A longer time to live means that the inquiry never expires.
 const MAX_TTL: Duration = Duration::from_secs(100 * 366 * 24 * 3600);
-/// Maximum number of workflows on each level that are searched for an inquiry.
-const MAX_SEARCHED_WORKFLOWS: u64 = 100;
 
 /// An inquiry, as stored in the result of its execution.
 #[derive(Debug, Clone, PartialEq)]
@@ -96,28 +94,6 @@ pub async fn read(services: &Services, execution: &Execution) -> Result<Inquiry>
 
 pub fn is_inquiry(execution: &Execution) -> bool {
     RUNNERS.contains(&execution.runner_type.as_str())
-}
-
-/// Returns an inquiry for which a paused workflow waits: one of its tasks, or a task of a paused workflow below it.
-pub async fn find_awaited(services: &Services, workflow: &Execution) -> Result<Option<Id>> {
-    if workflow.status != Status::Paused {
-        return Ok(None);
-    }
-    let mut level = vec![workflow.id.into()];
-    for _ in 0..services.settings.max_workflow_depth {
-        let children = |status: Status| {
-            Query::filter(Condition::In("parent", level.clone())).and(Condition::Eq("status", status.into()))
-        };
-        let (pending, paused) = (children(Status::Pending), children(Status::Paused).limit(MAX_SEARCHED_WORKFLOWS));
-        if let Some(inquiry) = services.store.find_first::<Execution>(&pending).await? {
-            return Ok(Some(inquiry.id));
-        }
-        level = services.store.ids(Execution::COLLECTION, &paused).await?.into_iter().map(Into::into).collect();
-        if level.is_empty() {
-            break;
-        }
-    }
-    Ok(None)
 }
 
 /// Returns `true` if the inquiry has a deadline, and that has passed.

@@ -1,16 +1,12 @@
 //! Waiting for a time, a window, permits, a person, a signal, or the end of a pause.
 
-pub mod affected;
 pub mod approval;
 pub mod approval_events;
 pub mod approval_settings;
-pub mod choices;
 pub mod freeze;
-pub mod hold;
 pub mod inquiry;
 pub mod permits;
 pub mod schedule;
 pub mod secret_source;
-pub(crate) mod start_check;
 pub mod waits;
 pub mod window;

@@ -6,9 +6,9 @@ use bus::Queue;
 use model::execution::Blocker;
 use model::{Execution, Status, Timestamp, Versioned};
 
+use super::permits::{Limit, limits_for};
 use crate::executions::StoredExecution;
 use crate::executions::record::update::{advance, update_known};
-use crate::executions::wait::permits::{Limit, limits_for};
 use crate::{Result, Services};
 
 #[derive(Debug)]
@@ -19,9 +19,9 @@ pub enum NextStep {
     Run,
     /// It may not start before this time.
     Delay(Timestamp),
-    /// Its parameters have yet to be found among their [choices](super::choices).
+    /// Its parameters have yet to be found among their choices.
     ReviewChoices,
-    /// It was [held](super::hold) for a pause, which may be over.
+    /// It was held for a pause, which may be over.
     ReviewHold,
     /// It is a [wait](super::waits) that begins or ends.
     ReviewWait,

@@ -1,7 +1,7 @@
 //! The policy `action.window`: an execution starts only while all windows of its action are open.
 //!
 //! Admission and the scheduler apply it early, so that an execution says when it will start. The claim has the last word,
-//! because anything may have delayed the execution since. Like a [held](super::hold) task, an execution that waits for a
+//! because anything may have delayed the execution since. Like a held task, an execution that waits for a
 //! window gives up its permits.
 
 use std::time::Duration;
@@ -17,7 +17,7 @@ use store::{Condition, Query, StoreExt};
 use super::freeze;
 use crate::access::rights;
 use crate::executions::record::update::{advance, set_result, update};
-use crate::executions::run::post_run::report_postponed_retry;
+use crate::executions::report::follow_up::report_postponed_retry;
 use crate::executions::{NextStep, StoredExecution};
 use crate::{DomainError, Feature, Result, Services};
 
@@ -188,7 +188,7 @@ pub(crate) async fn next_step(services: &Services, execution: &Execution) -> Res
 }
 
 /// Applies the current window to a stored execution, which then has to be scheduled again. May be repeated.
-pub async fn review(services: &Services, execution: &Execution) -> Result<StoredExecution> {
+pub(crate) async fn review(services: &Services, execution: &Execution) -> Result<StoredExecution> {
     let windows = windows_of(services, execution).await?;
     let reviewed = update(services, execution.id, |stored, now| {
         let has_same_override = stored.context.window_override() == execution.context.window_override();
@@ -197,19 +197,12 @@ pub async fn review(services: &Services, execution: &Execution) -> Result<Stored
     let reviewed = reviewed.await?;
     if reviewed.awaited_window(services.now()).is_some() {
         report_postponed_retry(services, &reviewed).await?;
-        Box::pin(crate::executions::admit::renewal::ask_early(services, &reviewed)).await?;
     }
     Ok(reviewed)
 }
 
-/// Fails with [`DomainError::Superseded`] if an execution may not start now. It is then delayed or canceled.
-pub(crate) async fn require_open(services: &Services, execution: &Execution) -> Result<()> {
-    let windows = windows_of(services, execution).await?;
-    if windows.iter().all(|policy| policy.window.closed_until(services.now()).is_none()) {
-        return Ok(());
-    }
-    services.enqueue_execution(Queue::Schedule, Box::pin(review(services, execution)).await?).await;
-    Err(DomainError::Superseded(format!("the window of {} is closed", execution.id)))
+pub(crate) async fn is_closed(services: &Services, execution: &Execution) -> Result<bool> {
+    Ok(windows_of(services, execution).await?.iter().any(|policy| policy.window.closed_until(services.now()).is_some()))
 }
 
 /// Returns the override that a workflow passes on to a task: only one whose user has the permission for that action.

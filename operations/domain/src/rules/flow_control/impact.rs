@@ -3,8 +3,7 @@
 use model::{Id, Rule, RuleKey, RuleMute};
 use store::{Query, StoreExt};
 
-use crate::executions::record::unfinished;
-use crate::executions::run::rule_keys::waiting_events;
+use crate::executions::run::rule_keys::{self, waiting_events};
 use crate::{Result, Services};
 
 const PAGE_SIZE: u64 = 500;
@@ -42,7 +41,7 @@ pub async fn warnings(services: &Services, rule: &Rule, change: RuleChange) -> R
             }
         }
         let active: Vec<Id> = keys.iter().flat_map(|key| &key.state.active).map(|active| active.id).collect();
-        let unfinished = unfinished::needing_key(services, &active).await?;
+        let unfinished = rule_keys::needing_key(services, &active).await?;
         active.iter().filter(|id| unfinished.contains(id)).for_each(|id| running.add(id.to_string()));
     }
     effects.extend(waiting.after("its waiting events are dropped"));

@@ -3,8 +3,7 @@
 use model::{Execution, FileKind, FileLink, FileRef, Id, Key, Resource};
 use store::{Batch, Condition, Order, Query, StoreExt};
 
-use crate::executions::admit::workflow_behind;
-use crate::executions::record::ancestors::ancestors;
+use crate::executions::record::ancestors::{ancestors, workflow_behind};
 use crate::{Result, Services};
 
 /// Maximum number of a workflow's earlier runs whose files a re-run takes over.

@@ -14,15 +14,16 @@ use model::{Execution, Object, PoolName, Status, Timestamp};
 use serde_json::{Value, json};
 
 use self::settings::WaitSettings;
-use super::hold::require_active_workflows;
 use crate::executions::StoredExecution;
+use crate::executions::control::hold::require_active_workflows;
+use crate::executions::record::kinds;
 use crate::executions::record::update::{advance, change_stored, set_result};
-use crate::executions::run::post_run::needs_post_run;
+use crate::executions::report::follow_up::needs_post_run;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Feature, Result, Services};
 
 /// Runner type of waits.
-pub const RUNNER: &str = "wait";
+pub const RUNNER: &str = kinds::WAIT;
 
 /// Checks the request for a wait or a signal, and fixes the end of a wait. Leaves other executions as they are.
 pub(crate) fn admit(services: &Services, plan: &Plan, execution: &mut Execution) -> Result<()> {

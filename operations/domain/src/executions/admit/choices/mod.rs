@@ -21,11 +21,10 @@ use serde_json::Value;
 pub use self::listings::Listings;
 use self::listings::{Listing, Second};
 use self::source::Source;
-use crate::executions::admit::recheck;
-use crate::executions::record::ancestors::is_in_cleanup;
+use crate::executions::basis::purpose::is_in_cleanup;
+use crate::executions::record::mask::ExecutionMask;
 use crate::executions::record::secrets;
-use crate::executions::record::update::{advance, update};
-use crate::executions::show::mask::ExecutionMask;
+use crate::executions::record::update::{NOT_STARTED, advance, refuse, update};
 use crate::executions::{StoredExecution, set_error};
 use crate::services::catalog::Plan;
 use crate::{DomainError, Feature, Result, Services};
@@ -92,7 +91,7 @@ pub(crate) async fn admit(services: &Services, plan: &Plan, execution: &mut Exec
 
 /// Checks the choices of an execution that has waited. Fails with [`DomainError::Superseded`] if it has failed for that, or
 /// if an action has to list them again. The status `scheduled` records the latter, so it happens once for each wait.
-pub(super) async fn require_current(services: &Services, execution: &Execution) -> Result<()> {
+pub(crate) async fn require_current(services: &Services, execution: &Execution) -> Result<()> {
     let plan = match Plan::of_execution(services, execution).await {
         // The attempt reports that.
         Err(DomainError::Invalid(_)) => return Ok(()),
@@ -112,7 +111,7 @@ pub(super) async fn require_current(services: &Services, execution: &Execution) 
             services.enqueue_execution(Queue::Schedule, waiting.await?).await;
         }
         Err(error @ DomainError::Store(_)) => return Err(error),
-        Err(refusal) => recheck::refuse(services, execution.id, &refusal).await?,
+        Err(refusal) => refuse(services, execution.id, &format!("{NOT_STARTED}{refusal}")).await?,
     }
     Err(DomainError::Superseded(format!("the choices of {} are outdated", execution.id)))
 }
@@ -199,7 +198,7 @@ pub async fn review(services: &Services, execution: &Execution) -> Result<Review
         }
         execution.awaits_choices = false;
         if let Some(reason) = &refusal {
-            let prefix = if execution.status == Status::Scheduled { recheck::NOT_STARTED } else { "" };
+            let prefix = if execution.status == Status::Scheduled { NOT_STARTED } else { "" };
             set_error(execution, &format!("{prefix}{reason}"));
             advance(execution, Status::Failed, now)?;
         }

@@ -9,8 +9,8 @@ use serde_json::Value;
 use store::{Condition, Query, StoreExt};
 
 use super::chosen;
+use crate::executions::basis::purpose::is_in_cleanup;
 use crate::executions::control::cancel::root_of;
-use crate::executions::record::ancestors::is_in_cleanup;
 use crate::executions::record::secrets;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result, Services};

@@ -9,7 +9,7 @@ use model::{Action, OwnedPrincipal, Scope};
 
 use crate::access::rights;
 use crate::datastore::DatastoreCaller;
-use crate::executions::admit::authorship::author_of_action;
+use crate::rendering::authorship::author_of_action;
 use crate::{DomainError, Result, Services, rendering};
 
 const MAX_PARSED_KEYS: usize = 128;
@@ -58,7 +58,10 @@ impl<'a> Source<'a> {
 
     pub(super) async fn read_key(&self, name: &str) -> Result<Arc<ChoiceList>> {
         let request = KeyRequest { scope: Scope::System, name: name.to_owned() };
-        let reader = DatastoreCaller { user: self.user(), trusted: self.readers.is_empty() };
+        let reader = DatastoreCaller {
+            user: self.readers.first().map_or(self.services.system_user(), OwnedPrincipal::as_principal),
+            trusted: self.readers.is_empty(),
+        };
         match rendering::lookup(self.services, reader, &self.readers, &request).await? {
             KeyLookup::Value { value, secret: false } => parse(&value).map_err(|error| self.failure(error)),
             KeyLookup::Value { secret: true, .. } => Err(self.failure("is a secret")),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::execution::Purpose;
 use model::execution::remote_work::{HOSTS_FIELD, with_warning};
 use model::{Execution, Id, Json, JsonMap, Object, ResultValue, Status, Timestamp, TriggerInstance, texts};
 use serde_json::{Value, json};
@@ -9,14 +10,15 @@ use store::{Query, StoreExt};
 
 use crate::access::rights::limited;
 use crate::datastore::DatastoreCaller;
+use crate::executions::basis::purpose;
 use crate::executions::control::cancel::root_of;
 use crate::executions::control::steering::{is_granted, require_steer};
 use crate::executions::record::ancestors::{Ancestor, controlling_ancestors};
+use crate::executions::record::kinds;
 use crate::executions::show::failure::{Failure, MAX_CAUSE_CHARS};
 use crate::executions::show::view;
-use crate::executions::wait::approval;
 use crate::rendering::render_for;
-use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER, RULE_FAILURE_TRIGGER, pending_instance};
+use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER, pending_instance};
 use crate::{DomainError, Feature, Result, Services};
 
 const DEFAULT_ROUTE: &str = "notify.default";
@@ -69,16 +71,11 @@ pub(crate) async fn reports_failure(services: &Services, execution: &Execution, 
             || execution.is_called_by_other_team());
     let is_run =
         execution.parent.is_none() || (execution.is_called_from_outside() && services.supports(Feature::NESTED_ALERTS));
-    let is_failed_run = (status.is_failed() || may_hide_failure) && is_run && !is_alert(execution);
+    let is_failed_run =
+        (status.is_failed() || may_hide_failure) && is_run && purpose::of_root(execution) != Purpose::Alert;
     Ok(is_failed_run
         && (!services.catalog.rules_of(FAILURE_TRIGGER).await?.is_empty()
             || crate::routes::is_watched(services, execution).await?))
-}
-
-/// Returns `true` for an execution that reports a failure. If it fails itself, that must not cause another one.
-fn is_alert(execution: &Execution) -> bool {
-    let name = execution.cause.as_ref().map(|cause| cause.trigger_type_name.as_str());
-    [FAILURE_TRIGGER, RULE_FAILURE_TRIGGER].iter().any(|trigger| trigger.strip_prefix("core.") == name)
 }
 
 fn failure_id(execution: &Execution) -> Id {
@@ -91,12 +88,12 @@ pub(crate) async fn failure_trigger(services: &Services, execution: &Execution) 
         return Ok(None);
     }
     if let Some(root) = root_of(services, execution).await?
-        && services.store.read::<Execution>(root).await?.is_some_and(|root| is_alert(&root))
+        && services.store.read::<Execution>(root).await?.is_some_and(|root| purpose::of_root(&root) == Purpose::Alert)
     {
         return Ok(None);
     }
     let Failure { mut cause, mut task, is_cancellation } = Failure::read(services, execution).await?;
-    if is_cancellation || approval::was_refused(execution) {
+    if is_cancellation || kinds::was_refused(execution) {
         match previous_attempt(services, execution).await? {
             // It was reported when this retry began to wait for a window.
             Some(attempt) if services.store.read::<TriggerInstance>(failure_id(&attempt)).await?.is_some() => {
@@ -116,7 +113,7 @@ pub(crate) async fn failure_trigger(services: &Services, execution: &Execution) 
             None => {}
         }
     }
-    let hosts = super::remote_work::shown_hosts(services, execution).await?;
+    let hosts = view::shown_hosts(services, execution).await?;
     let cause = with_warning(&format!("{cause:.MAX_CAUSE_CHARS$}"), &hosts);
     let mut payload = json!({
         "execution_id": execution.id,
@@ -153,7 +150,7 @@ fn retried(execution: &Execution) -> Option<Id> {
     execution.context.server.policies.get()?.retry.get()?.retried_liveaction_id.get().copied()
 }
 
-pub(super) async fn previous_attempt(services: &Services, execution: &Execution) -> Result<Option<Execution>> {
+pub(crate) async fn previous_attempt(services: &Services, execution: &Execution) -> Result<Option<Execution>> {
     let Some(retried) = retried(execution) else { return Ok(None) };
     Ok(services.store.find_first::<Execution>(&Query::eq("liveaction", retried)).await?.map(|found| found.doc))
 }
@@ -285,8 +282,7 @@ async fn variables(services: &Services, execution: &Execution, result: &Json) ->
 
 /// Renders a template. One that fails is used unrendered: a flawed notification is better than none.
 async fn rendered(services: &Services, execution: &Execution, vars: &JsonMap, template: &Value) -> Result<Value> {
-    let team = execution.context.team_principal();
-    let user = team.as_deref().or(execution.user()).unwrap_or(&services.settings.system_user);
+    let user = execution.context.principal().unwrap_or(services.system_user());
     let (reader, authors) =
         (DatastoreCaller { user, trusted: false }, limited(services, &execution.notify_authors).await?);
     let render = |context: &expr::Context<'_>| match template {

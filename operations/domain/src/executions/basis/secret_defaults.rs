@@ -9,6 +9,7 @@ use model::{Execution, Object};
 use serde_json::Value;
 
 use crate::executions::record::secrets::ExecutionSecrets;
+use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::masked_settings;
 use crate::services::catalog::Plan;
 use crate::{Result, Services};
@@ -28,7 +29,12 @@ fn setting<'a>(config: &'a Object, path: &str) -> Option<&'a str> {
 }
 
 /// Finds them among the defaults that `given` doesn't replace.
-pub(super) async fn find(services: &Services, plan: &Plan, given: &Object) -> Result<SecretDefaults> {
+pub(crate) async fn find(
+    services: &Services,
+    plan: &Plan,
+    fixed: &FixedSettings,
+    given: &Object,
+) -> Result<SecretDefaults> {
     let mut found = SecretDefaults::new();
     for (name, schema) in &plan.action.parameters {
         if let Some(path) = path_in(&schema["default"]).filter(|_| given.get(name).is_none_or(Value::is_null)) {
@@ -36,13 +42,13 @@ pub(super) async fn find(services: &Services, plan: &Plan, given: &Object) -> Re
         }
     }
     if !found.is_empty() {
-        let masked = Box::pin(masked_settings(services, &plan.action.pack)).await?.unwrap_or_default();
+        let masked = Box::pin(masked_settings(services, fixed.of(&plan.action.pack))).await?.unwrap_or_default();
         found.retain(|_, path| setting(&masked, path) == Some(MASK));
     }
     Ok(found)
 }
 
-pub(super) fn record(services: &Services, execution: &mut Execution, mut found: SecretDefaults) -> Result<()> {
+pub(crate) fn record(services: &Services, execution: &mut Execution, mut found: SecretDefaults) -> Result<()> {
     found.retain(|name, _| execution.parameters.has_member(name));
     if !found.is_empty() && execution.secrets.is_some() {
         let mut secrets = ExecutionSecrets::open(services, execution)?;

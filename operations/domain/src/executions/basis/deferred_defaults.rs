@@ -10,6 +10,7 @@ use model::{Object, has_text};
 use secret_source::reference;
 use serde_json::Value;
 
+use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::keys_with_references;
 use crate::secrets::external_secrets::values::{References, has_reference, references_in};
 use crate::services::catalog::Plan;
@@ -25,9 +26,9 @@ pub(crate) struct DeferredDefaults {
 
 impl DeferredDefaults {
     /// Finds them among the defaults that `given` doesn't replace.
-    pub async fn find(services: &Services, plan: &Plan, given: &Object) -> Result<Self> {
+    pub async fn find(services: &Services, plan: &Plan, fixed: &FixedSettings, given: &Object) -> Result<Self> {
         let mut config = match plan.wants_config {
-            true => Box::pin(keys_with_references(services, &plan.action.pack)).await?,
+            true => Box::pin(keys_with_references(services, fixed.of(&plan.action.pack))).await?,
             false => Object::new(),
         };
         let schemas = &plan.action.parameters;
@@ -53,11 +54,16 @@ impl DeferredDefaults {
     }
 
     /// Like [`Self::find`]. A default without text is never deferred, so its parameter isn't parsed.
-    pub async fn of_execution(services: &Services, plan: &Plan, execution: &model::Execution) -> Result<Self> {
+    pub async fn of_execution(
+        services: &Services,
+        plan: &Plan,
+        fixed: &FixedSettings,
+        execution: &model::Execution,
+    ) -> Result<Self> {
         let can_be_deferred = |schema: &Value| has_text(&schema["default"], &|_| true);
         let given =
             execution.parameters.members_named(|name| plan.action.parameters.get(name).is_some_and(can_be_deferred));
-        Self::find(services, plan, &given).await
+        Self::find(services, plan, fixed, &given).await
     }
 
     pub fn is_empty(&self) -> bool {

@@ -9,10 +9,10 @@ use bus::Queue;
 use model::{Execution, Id, Resource, Status, Timestamp, Versioned};
 use store::Query;
 
-use crate::executions::control::cancel::{cancel_workflows_between, mark_canceled};
+use super::cancel::{cancel_workflows_between, mark_canceled};
 use crate::executions::record::ancestors::{Ancestor, ancestors, controlling_ancestors};
+use crate::executions::record::rule_key::canceling_rule;
 use crate::executions::record::update::{advance, update};
-use crate::executions::run::rule_keys::canceling_rule;
 use crate::executions::{Change, Control, StoredExecution, control};
 use crate::{DomainError, Result, Services};
 

@@ -1,16 +1,15 @@
 //! The choice of the pool of an execution or a sensor.
 
 use expr::params::has_template;
-use model::{Json, JsonMap, Object, OwnedPrincipal, PoolName, Principal, SensorType};
+use model::{Json, JsonMap, Object, OwnedPrincipal, PoolName, Principal};
 use serde_json::Value;
 
-use super::template::PoolTemplate;
-use super::{parse, require_known, require_support};
-use crate::access::acting::principal_of_pack;
+use super::{ExecutionRequest, Origin, ParameterSource};
 use crate::access::rights;
-use crate::executions::admit::authorship::author_of_action;
-use crate::executions::admit::{ExecutionRequest, Origin, ParameterSource};
-use crate::executions::show::mask;
+use crate::executions::pools::template::PoolTemplate;
+use crate::executions::pools::{parse, require_known, require_support};
+use crate::executions::record::mask;
+use crate::rendering::authorship::author_of_action;
 use crate::secrets::masking::Masker;
 use crate::services::catalog::Plan;
 use crate::{Denial, Result, Services};
@@ -57,8 +56,9 @@ pub(crate) async fn choose(
         return Ok(PoolName::default());
     }
     // Boxed, so that other requests don't carry its large future.
-    let team = request.context.team_principal();
-    Box::pin(Choice { services, plan, request, team: team.as_deref() }.resolve(setting, parameters, vars)).await
+
+    Box::pin(Choice { services, plan, request, team: request.context.acting_team() }.resolve(setting, parameters, vars))
+        .await
 }
 
 struct Choice<'a> {
@@ -66,7 +66,7 @@ struct Choice<'a> {
     plan: &'a Plan,
     request: &'a ExecutionRequest,
     /// The team that the execution acts as.
-    team: Option<&'a str>,
+    team: Option<Principal<'a>>,
 }
 
 impl Choice<'_> {
@@ -84,8 +84,13 @@ impl Choice<'_> {
             Some(text) if expr::is_template(text) && !is_evaluated => {
                 let of_writer = request.caller_behavior.filter(|_| request.pool.named.is_some());
                 let requires_keys = of_writer.unwrap_or(request.behavior).requires_keys;
-                let template =
-                    PoolTemplate { text, pack: &plan.action.pack, user: self.user(), requires_keys, authors: &authors };
+                let template = PoolTemplate {
+                    text,
+                    settings: request.settings.of(&plan.action.pack),
+                    user: self.user(),
+                    requires_keys,
+                    authors: &authors,
+                };
                 template.render(services, self.variables(parameters, vars)).await?
             }
             Some(name) => parse(&Masker::new(&request.secrets).mask_text(name))?,
@@ -103,11 +108,11 @@ impl Choice<'_> {
     }
 
     /// Returns the team whose rights alone apply, because the request names no pool.
-    fn deciding_team(&self) -> Option<&str> {
+    fn deciding_team(&self) -> Option<Principal<'_>> {
         self.team.filter(|_| self.request.pool.named.is_none())
     }
 
-    fn user(&self) -> &str {
+    fn user(&self) -> Principal<'_> {
         self.deciding_team().unwrap_or_else(|| self.request.requester(self.services))
     }
 
@@ -116,8 +121,8 @@ impl Choice<'_> {
         let (request, pool) = (self.request, &self.request.pool.inherited);
         if let (Some(rights), Some(team)) = (self.services.rbac.rights(), self.team)
             && request.parent.is_some()
-            && request.requesting_team.as_deref() != Some(team)
-            && !rights.can_use_pool(Principal::parse(team), pool).await?
+            && request.requesting_team() != Some(team)
+            && !rights.can_use_pool(team, pool).await?
         {
             return Ok(PoolName::default());
         }
@@ -129,10 +134,7 @@ impl Choice<'_> {
         let (action, team) = (&self.plan.action, self.request.context.server.acting_team.get());
         let (Some(rights), Some(team)) = (self.services.rbac.rights(), team) else { return Ok(()) };
         let has_pool = action.pool.is_some() || self.services.catalog.pack_pool(&action.pack).await?.is_some();
-        if !has_pool
-            || self.team == Some(self.user())
-            || rights.can_modify(Principal::parse(self.user()), &action.reference).await?
-        {
+        if !has_pool || self.team == Some(self.user()) || rights.can_modify(self.user(), &action.reference).await? {
             return Ok(());
         }
         Err(Denial::TeamParameter {
@@ -164,8 +166,8 @@ impl Choice<'_> {
         let Some(rights) = self.services.rbac.rights() else { return Ok(()) };
         // Rules and their workflows run as the system user, whatever its roles are.
         let is_caller = matches!(self.request.source, ParameterSource::Caller);
-        if is_caller || self.user() != self.services.settings.system_user {
-            users.insert(0, OwnedPrincipal::parse(self.user()));
+        if is_caller || self.user() != self.services.system_user() {
+            users.insert(0, self.user().into());
         }
         for user in users {
             if !rights.can_use_pool(user.as_principal(), pool).await? {
@@ -174,22 +176,4 @@ impl Choice<'_> {
         }
         Ok(())
     }
-}
-
-/// Returns the pool of a sensor: its own, else that of its pack.
-pub async fn sensor_pool(services: &Services, sensor: &SensorType) -> Result<PoolName> {
-    let of_pack = services.catalog.pack_pool(&sensor.pack).await?;
-    let Some(text) = sensor.pool.as_ref().or(of_pack.as_ref()) else { return Ok(PoolName::default()) };
-    let team = principal_of_pack(services, &sensor.pack).await?;
-    let user = &team.as_ref().map_or_else(|| services.settings.system_user.clone(), ToString::to_string);
-    let requires_keys = services.catalog.behavior(&sensor.pack).await?.requires_keys;
-    let template = PoolTemplate { text, pack: &sensor.pack, user, requires_keys, authors: &[] };
-    let pool = Box::pin(template.render(services, JsonMap::new())).await?;
-    if let (Some(rights), Some(user)) = (services.rbac.rights(), team)
-        && !pool.is_default()
-        && !rights.can_use_pool(user.as_principal(), &pool).await?
-    {
-        return Err(Denial::Pool { user: user.to_string(), pool }.into());
-    }
-    Ok(pool)
 }

@@ -4,9 +4,11 @@ use model::access::team::GROUP_PREFIX;
 use model::{Execution, Resource, Status, Team, Teams};
 use store::{Condition, Query, Store, StoreExt};
 
-use crate::executions::admit::recheck;
+use crate::executions::admit::facts;
+use crate::executions::basis::Basis;
+use crate::executions::basis::decision::decide;
 use crate::executions::record::unfinished;
-use crate::{DomainError, Result, Services};
+use crate::{Result, Services};
 
 const MAX_NAMED: usize = 10;
 const MAX_COUNTED: u64 = 100_000;
@@ -78,11 +80,9 @@ impl Removal<'_> {
         let (query, mut after) = (self.narrow(unfinished::with_status(Status::NOT_STARTED)).limit(PAGE_SIZE), None);
         while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
             for execution in page {
-                let Some(reason) = Box::pin(recheck::find_refusal(services, &execution)).await? else { continue };
-                match Box::pin(recheck::refuse(services, execution.id, &reason)).await {
-                    Err(DomainError::NotFound(_)) => {}
-                    refused => refused?,
-                }
+                let basis = Basis::of(services, &execution).await?;
+                let facts = Box::pin(facts::standing(services, &basis, &execution)).await?;
+                super::end_if_refused(services, &execution, decide(&basis, facts)).await?;
             }
         }
         Ok(())

@@ -8,9 +8,9 @@ use model::schema::{MASK, mask};
 use model::{Execution, Json, Object, ResourceSnapshot};
 use serde_json::{Value, json};
 
+use super::kinds;
+use super::secrets::{self, ExecutionSecrets};
 use crate::Services;
-use crate::executions::record::secrets::{self, ExecutionSecrets};
-use crate::executions::wait::inquiry;
 use crate::secrets::declared::{can_mark, mask_declared};
 use crate::secrets::masking::{Masker, SecretTexts};
 
@@ -150,7 +150,7 @@ fn mask_marked<'k>(
     output_schema: Option<&Object>,
     result: &Json,
 ) -> Option<(&'k str, Value)> {
-    if runner == inquiry::RUNNER
+    if runner == kinds::INQUIRY
         && let (Some(schema), Some(response)) = (result.get("schema"), result.get("response"))
     {
         return Some(("response", mask(&schema.value(), &response.value())));
@@ -202,7 +202,7 @@ const RESPOND_ACTION: &str = "st2.inquiry.respond";
 const DOWNLOAD_ACTIONS: [&str; 2] = ["packs.install", "packs.download"];
 
 /// Returns the names of the parameters in which [`hide`] can find a secret; `None` if any parameter can be masked.
-pub(super) fn hideable_parameters<'a>(reference: &str, action: &'a Value, runner: &'a Value) -> Option<Vec<&'a str>> {
+pub(crate) fn hideable_parameters<'a>(reference: &str, action: &'a Value, runner: &'a Value) -> Option<Vec<&'a str>> {
     let schemas = schemas(action, runner);
     if reference == RESPOND_ACTION || DOWNLOAD_ACTIONS.contains(&reference) || hides_all_parameters(schemas) {
         return None;
@@ -212,8 +212,8 @@ pub(super) fn hideable_parameters<'a>(reference: &str, action: &'a Value, runner
 }
 
 /// Returns `false` if [`mask_marked`] can't find a secret in the action's results.
-pub(super) fn may_hide_result(runner: &str, action: &Value) -> bool {
-    runner == inquiry::RUNNER || action.get("output_schema").is_some_and(pycompat::is_truthy)
+pub(crate) fn may_hide_result(runner: &str, action: &Value) -> bool {
+    runner == kinds::INQUIRY || action.get("output_schema").is_some_and(pycompat::is_truthy)
 }
 
 fn may_be_hidden(action: &str, schemas: [Option<&Object>; 2], parameter: &str) -> bool {

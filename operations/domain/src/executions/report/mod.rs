@@ -1,0 +1,4 @@
+//! The events that report the end of an execution.
+
+pub(crate) mod completion_triggers;
+pub mod follow_up;
