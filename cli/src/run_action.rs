@@ -1,7 +1,9 @@
 //! Commands that start executions: `st2 run`, `st2 action execute` and `st2 execution re-run`.
 
 use api::actions::{GetAction, GetActionParameters};
-use api::executions::{CreateExecution, GetExecution, NewExecution, RerunExecution, RerunOptions};
+use api::executions::{
+    CreateExecution, GetExecution, NewExecution, PreviewRerun, RerunExecution, RerunOptions, RerunPreview, RerunStart,
+};
 use api::runner_types::{ListRunnerTypes, RunnerTypeListQuery};
 use api_client::IntoRequest;
 use clap::Arg;
@@ -38,8 +40,10 @@ pub fn arguments() -> Vec<Arg> {
 
 pub fn re_run_command() -> Command {
     let tasks = [
-        option("--tasks", "Run only these tasks of the workflow again").num_args(0..),
+        option("--tasks", "Run only these tasks of the workflow again; TASK[2] is the third item").num_args(0..),
         option("--no-reset", "Of these tasks, run only the items that failed again").num_args(0..),
+        flag("--failed-only", "Leave out the hosts, items and tasks that have succeeded"),
+        flag("--dry-run", "List what would run on which hosts, and start nothing"),
     ];
     let arguments = [
         argument("id", "ID of the execution").required(false).value_parser(resource_name),
@@ -192,10 +196,39 @@ async fn re_run(context: &Context) -> Result<()> {
         options.tasks = Some(tasks.to_vec());
         options.reset = Some(tasks.iter().filter(|name| !keep.contains(name)).cloned().collect());
     }
+    if matches.has("failed-only") {
+        (options.failed_only, options.reset) = (Some(true), None);
+    }
+    // A server without previews would ignore `failed_only`, and run everything.
+    if matches.has("dry-run") || matches.has("failed-only") {
+        let preview = context.client.call(PreviewRerun { id: id.to_owned() }.body(&options)).await?;
+        if matches.has("dry-run") {
+            show_preview(context, &preview);
+            return Ok(());
+        }
+    }
     match context.client.document(RerunExecution { id: id.to_owned() }.body(&options)).await {
         Ok(started) => follow(context, started, true).await,
         Err(error @ Error::Http { status: 400, .. }) => Err(explain_refusal(context, &old["action"], error).await),
         Err(error) => Err(error),
+    }
+}
+
+fn show_preview(context: &Context, preview: &RerunPreview) {
+    if context.matches.has("json") || context.matches.has("yaml") {
+        return context.show(&json!(preview), &["starts", "later", "needs_approval"], true);
+    }
+    print_line(if preview.needs_approval {
+        "After a new approval, the re-run would start:"
+    } else {
+        "The re-run would start:"
+    });
+    for RerunStart { task, action, hosts } in &preview.starts {
+        let place = if hosts.is_empty() { String::new() } else { format!(" on {}", hosts.join(", ")) };
+        print_line(&format!("  {}{action}{place}", task.as_ref().map(|task| format!("{task}: ")).unwrap_or_default()));
+    }
+    if !preview.later.is_empty() {
+        print_line(&format!("Tasks that may follow: {}", preview.later.join(", ")));
     }
 }
 

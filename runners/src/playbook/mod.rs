@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
+use domain::executions::show::host_results::HostResults;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -36,7 +37,8 @@ impl Runner for Playbook {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let run = &*run;
         let parameters = Parameters::read(run)?;
-        let arguments = parameters.arguments()?;
+        let earlier = HostResults::before(run.services, run.execution).await?.succeeded;
+        let arguments = parameters.arguments(earlier.keys())?;
         let ansible = Ansible::prepare(run, &parameters).await?;
         let group = run.host.group(run.execution.id.to_string()).await?;
         let (mut report, mut jobs) = (Report::new(run, &parameters), Jobs::default());
@@ -61,6 +63,11 @@ impl Runner for Playbook {
             _ => jobs::outlast(run, &ansible, jobs.into_disconnected(), timeout.saturating_sub(began.elapsed())).await,
         };
         let mut outcome = report.into_outcome(finished, followed.err(), unconfirmed);
+        if !earlier.is_empty()
+            && let Some(hosts) = outcome.result.get("hosts").and_then(model::Json::into_fields)
+        {
+            outcome.result.insert("hosts", model::JsonMap::from_iter(earlier.into_iter().chain(hosts)));
+        }
         out_of_memory(&mut outcome, memory_error);
         Ok(outcome)
     }

@@ -38,11 +38,16 @@ impl Parameters {
     }
 
     /// Returns the options that select what the playbook does.
-    pub fn arguments(&self) -> Result<Vec<String>, AttemptError> {
-        let mut arguments = Vec::new();
-        for (name, value) in [("limit", &self.limit), ("tags", &self.tags)] {
-            arguments.extend(value.as_ref().map(|value| selection(name, value)).transpose()?);
+    pub fn arguments<'a>(&self, excluded: impl Iterator<Item = &'a String>) -> Result<Vec<String>, AttemptError> {
+        let mut limit = self.limit.as_ref().map(|value| selection("limit", value)).transpose()?;
+        for host in excluded {
+            let limit = limit.get_or_insert_with(|| "--limit=all".to_owned());
+            // Once a pattern has a comma, Ansible no longer splits it at colons.
+            let separator = if limit.contains(':') && !limit.contains(',') { ':' } else { ',' };
+            limit.push_str(&format!("{separator}!{host}"));
         }
+        let mut arguments = Vec::from_iter(limit);
+        arguments.extend(self.tags.as_ref().map(|value| selection("tags", value)).transpose()?);
         arguments.extend(self.check.then(|| "--check".to_owned()));
         arguments.extend(self.diff.then(|| "--diff".to_owned()));
         Ok(arguments)

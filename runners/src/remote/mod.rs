@@ -29,6 +29,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use domain::executions::show::host_results::HostResults;
 use model::{Action, Object};
 use serde_json::Value;
 
@@ -57,7 +58,12 @@ pub enum RemoteShell {
 impl Runner for RemoteShell {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let (mut command, script) = self.command(run).await?;
-        let (hosts, parameters) = (destinations(run).await?, &run.parameters.runner);
+        let (mut hosts, parameters) = (destinations(run).await?, &run.parameters.runner);
+        let earlier = HostResults::before(run.services, run.execution).await?.succeeded;
+        hosts.retain(|host| !earlier.contains_key(&host.key));
+        if hosts.is_empty() {
+            return Ok(AttemptOutcome::new(model::Status::Succeeded, earlier));
+        }
         user_environment(parameters, &mut command.environment)?;
         command.environment.extend(parameter_variables(run, false)?);
         if command.is_raw {
@@ -69,7 +75,11 @@ impl Runner for RemoteShell {
         let (parallel, reuse) = (is_parallel(run.action), Reuse::for_attempt(run));
         let task =
             HostTask { command, script, timeout, parallel, reuse, record: HostRecord::create(run, &hosts).await? };
-        Ok(on_hosts(run, hosts, task).await)
+        let mut outcome = on_hosts(run, hosts, task).await;
+        for (host, result) in earlier {
+            outcome.result.insert(&host, result);
+        }
+        Ok(outcome)
     }
 
     async fn stop_lost_attempt(&self, run: &mut Attempt<'_>, hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {

@@ -207,6 +207,18 @@ impl HandoffError {
     }
 }
 
+impl From<HandoffError> for DomainError {
+    fn from(error: HandoffError) -> Self {
+        match error {
+            HandoffError::Domain(error) => error,
+            HandoffError::Refused(result) => {
+                Self::Invalid(result["errors"][0]["message"].as_str().unwrap_or_default().to_owned())
+            }
+            other => store::StoreError::Unavailable(other.to_string()).into(),
+        }
+    }
+}
+
 impl From<AttemptError> for HandoffError {
     fn from(AttemptError(text): AttemptError) -> Self {
         Self::Failed(text)

@@ -16,12 +16,15 @@ mod past_values;
 mod reconcile;
 mod rerun;
 mod rerun_checks;
+mod rerun_plan;
+mod rerun_preview;
 mod task_context;
 #[cfg(test)]
 mod tests;
 
 use std::sync::Arc;
 
+use api::executions::RerunPreview;
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use budget::Budget;
@@ -219,6 +222,18 @@ impl domain::executions::run::workflows::WorkflowService for Workflows {
 
     async fn check_rerun(&self, rerun: &Execution) -> Result<(), DomainError> {
         self.rerun_refusal(rerun).await.map_or(Ok(()), |reason| Err(DomainError::Invalid(reason)))
+    }
+
+    async fn failed_tasks(&self, workflow: &Execution) -> Result<Vec<String>, DomainError> {
+        Ok(self.failures(workflow.id).await?.into_iter().collect())
+    }
+
+    async fn preview_rerun(&self, execution: &Execution) -> Result<RerunPreview, DomainError> {
+        let mut preview = RerunPreview::default();
+        if let Some(rerun) = rerun::Rerun::from_execution(execution) {
+            self.preview(&rerun, "", &mut preview).await?;
+        }
+        Ok(preview)
     }
 
     async fn delete_state(&self, execution: &Execution) -> Result<bool, DomainError> {

@@ -11,6 +11,7 @@ use domain::executions::record::ancestors::generations;
 use domain::executions::wait::approval;
 use domain::services::catalog::Plan;
 use futures::future::BoxFuture;
+use model::execution::TaskPath;
 use model::{DroppedAction, Execution, Object, Resource as _, Status, Versioned};
 use store::{Query, StoreExt};
 use workflow::engine::{MISTRAL, load_conductor, mistral_rerun_refusal, view};
@@ -20,7 +21,8 @@ use workflow_state::WorkflowRow;
 use super::Workflows;
 use super::handoff::HandoffError;
 use super::inspect::examine;
-use super::rerun::{GONE, Rerun, RerunPlan, original_of};
+use super::rerun::{GONE, Rerun};
+use super::rerun_plan::has_failure;
 
 /// Time after which a request leaves the checks to the re-run's runner.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
@@ -32,7 +34,10 @@ fn explain(error: &ConductError, workflow: &WorkflowView) -> String {
     if names.is_empty() || !matches!(error, ConductError::RerunRequest(_)) {
         return error.to_string();
     }
-    format!("{error}. Tasks that have run: {}.", Vec::from_iter(names.into_iter().take(MAX_NAMED)).join(", "))
+    format!(
+        "{error}. Tasks that have run: {}. Name an item by its number from 0, as in TASK[0], and a task of a child workflow as TASK.CHILD.",
+        Vec::from_iter(names.into_iter().take(MAX_NAMED)).join(", ")
+    )
 }
 
 impl Workflows {
@@ -76,7 +81,7 @@ impl Workflows {
                  removed. Re-run the whole workflow, or roll the pack back."
             )));
         }
-        self.require_nested(rerun).await
+        self.require_nested(&current, rerun).await
     }
 
     /// Fails if the execution of an approval, or of a workflow that may have contained one, was deleted.
@@ -114,7 +119,7 @@ impl Workflows {
             // A re-run that was refused has no view.
             let Some(former) = view::former_view(&*self.state, current.id, run.id).await? else { continue };
             let is_replaced = |task: &&str| current.truncated || sources(&former, task) != sources(current, task);
-            let Some(task) = own_tasks(rerun).find(is_replaced) else { break };
+            let Some(task) = rerun.paths().map(|path| path.task).find(is_replaced) else { break };
             return Err(HandoffError::refused(&format!(
                 "A later re-run has replaced the variables of task \"{task}\". Re-run execution {} to use the new ones, or \
                  re-run the whole workflow.",
@@ -124,18 +129,43 @@ impl Workflows {
         Ok(())
     }
 
-    /// Fails unless each name with a dot fits at least one of the workflows that its task ran.
-    async fn require_nested(&self, rerun: &Rerun) -> Result<(), HandoffError> {
-        for (task, wanted) in RerunPlan::from_execution(rerun).below {
-            let text = format!("The task \"{task}\" ran no workflow that could be run again in part.");
-            let mut outcome = Err(HandoffError::refused(&text));
-            for nested in self.below(rerun.original, &task, &wanted).await? {
-                let Some(original) = original_of(&nested) else { continue };
-                outcome = self
-                    .check(Rerun { original, tasks: wanted.tasks.clone(), reset: Vec::new(), input: Object::new() })
-                    .await;
-                if !matches!(outcome, Err(HandoffError::Refused(_))) {
-                    break;
+    /// Fails unless each name with a dot fits at least one of the workflows that its task ran, and unless a re-run of the
+    /// failures names only these.
+    async fn require_nested(&self, current: &WorkflowView, rerun: &Rerun) -> Result<(), HandoffError> {
+        if !rerun.is_failed_only && rerun.paths().all(|path| path.rest.is_none()) {
+            return Ok(());
+        }
+        let children = self.children(current.execution).await?;
+        for path in Vec::from_iter(rerun.paths()) {
+            let named = Vec::from_iter(
+                children.iter().filter(|((task, _, item), _)| path.covers(task, *item)).map(|(_, child)| child),
+            );
+            let name = TaskPath::spell(path.task, path.item);
+            let by_route = BTreeMap::from_iter(
+                current.tasks.iter().filter(|task| task.task == path.task).map(|task| (task.route, has_failure(task))),
+            );
+            let has_succeeded = by_route.values().any(|has_failed| !has_failed)
+                || (path.item.is_some() && named.iter().any(|child| child.has_succeeded));
+            if rerun.is_failed_only && has_succeeded {
+                return Err(HandoffError::refused(&format!(
+                    "The task \"{name}\" has succeeded, so a re-run of only the failures can't begin with it."
+                )));
+            }
+            let Some(rest) = path.rest else { continue };
+            let mut outcome = Err(HandoffError::refused(&format!(
+                "The task \"{name}\" ran no workflow that could be run again in part."
+            )));
+            for child in named {
+                if child.is_orquesta && matches!(outcome, Err(HandoffError::Refused(_))) {
+                    outcome = self
+                        .check(Rerun {
+                            original: child.id,
+                            tasks: vec![rest.to_owned()],
+                            reset: Vec::new(),
+                            input: Object::new(),
+                            is_failed_only: rerun.is_failed_only,
+                        })
+                        .await;
                 }
             }
             outcome?;
@@ -155,8 +185,7 @@ impl Workflows {
         let Ok(text) = tokio::fs::read_to_string(file).await else { return Ok(None) };
         let Ok((document, _)) = examine(services, text).await? else { return Ok(None) };
         let (program, mut seen) = (Program::from_document(&document), BTreeSet::new());
-        let mut ahead =
-            Vec::from_iter(rerun.tasks.iter().filter_map(|task| program.graph.node_of(task.split('.').next()?)));
+        let mut ahead = Vec::from_iter(rerun.paths().filter_map(|path| program.graph.node_of(path.task)));
         while let Some(id) = ahead.pop() {
             let node = program.graph.get(id);
             ahead.extend(node.edges.iter().map(|edge| edge.target).filter(|target| seen.insert(*target)));
@@ -169,11 +198,6 @@ impl Workflows {
         }
         Ok(None)
     }
-}
-
-/// Returns the tasks of the workflow itself that a re-run names.
-fn own_tasks(rerun: &Rerun) -> impl Iterator<Item = &str> {
-    rerun.tasks.iter().filter_map(|task| task.split('.').next())
 }
 
 /// Returns the instances that led to the latest instance of a task, by route.

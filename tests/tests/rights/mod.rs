@@ -2,6 +2,7 @@
 
 mod defaults;
 mod every_parameter;
+mod failed_hosts;
 mod tokens;
 mod values;
 

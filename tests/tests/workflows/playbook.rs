@@ -130,7 +130,10 @@ async fn checks_its_hosts(ansible: Ansible) -> Result<()> {
     (input["vault_password"], input["secret_vars"]) = (json!("nor this key"), json!({"token": "it's hidden"}));
     input["limit"] = json!("web,spare");
     input["addresses"] = json!({"spare": "127.0.0.1:1"});
-    let result = &bed.ends("core.playbook", input.clone()).await?["result"];
+    let first = bed.ends("core.playbook", input.clone()).await?;
+    let again = super::reapprovals::rerun(&bed.api, &text(&first["id"]), &json!({"failed_only": true})).await?;
+    assert_eq!(bed.becomes(&again, "failed").await["result"]["hosts"]["web"]["ran_in"], first["id"]);
+    let result = &first["result"];
     assert!(text(&result["hosts"]["web"]["stdout"]).contains("hello '********'"), "{result}");
     assert!(text(&result["error"]).starts_with("spare: Task \"Greet\" couldn't reach the host"), "{result}");
     assert!(result.get("may_still_run_on").is_none(), "{result}");

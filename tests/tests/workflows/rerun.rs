@@ -201,3 +201,35 @@ async fn item_that_failed_earlier_continues_from_its_own_failure() -> Result<()>
     );
     Ok(())
 }
+
+async fn previewed(bed: &Bed, id: &str, body: &serde_json::Value) -> Result<Vec<String>> {
+    let preview = bed.api.post(&format!("/v1/executions/{id}/re_run/preview"), body).await?;
+    Ok(preview["starts"].as_array().context("starts")?.iter().map(|start| text(&start["task"])).collect())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_failure_continues_where_it_happened() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let (id, body) = (failed_rollout(&bed, &["reload-b", "renew-c"]).await?, json!({"failed_only": true}));
+    assert_eq!(previewed(&bed, &id, &body).await?, ["each[1].reload", "each[2].renew"]);
+    assert_eq!(repeated_steps(&bed, &id, body.clone()).await?, ["reload-b", "reload-c", "renew-c"]);
+    assert_refused(&bed.api, &id, &body, 400, "no failed task").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn named_item_runs_alone_and_keeps_its_edit() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let id = failed_rollout(&bed, &["reload-b"]).await?;
+    assert_refused(&bed.api, &id, &json!({"tasks": ["each[3].reload"]}), 400, "each[3]").await?;
+    let body = json!({"tasks": ["each[0].reload"], "input": {"each[0].reload": {"cmd": "true edited"}}});
+    assert_eq!(previewed(&bed, &id, &body).await?, ["each[0].reload"]);
+    let again = rerun(&bed.api, &id, &body).await?;
+    bed.becomes(&again, "failed").await;
+    let children = bed.children(&again).await?;
+    assert_eq!(
+        Vec::from_iter(children.iter().filter_map(|child| child["parameters"]["cmd"].as_str())),
+        ["true edited"]
+    );
+    assert_eq!(repeated_steps(&bed, &again, json!({"tasks": ["each.reload"]})).await?, ["reload-b"]);
+    Ok(())
+}

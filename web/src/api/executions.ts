@@ -277,6 +277,8 @@ export interface Rerun {
   tasks?: string[];
   /** Items that have succeeded don't run again. */
   onlyFailedItems?: boolean;
+  /** Neither do hosts. Without tasks, a workflow continues from all its failures. */
+  failedOnly?: boolean;
   /** Values that replace those that the tasks get, by task. */
   input?: Record<string, Record<string, unknown>>;
   /** Values that replace those of the execution's parameters. */
@@ -286,8 +288,14 @@ export interface Rerun {
 
 const RERUN = "POST /api/v1/executions/{id}/re_run";
 
-function bodyOf({ tasks, onlyFailedItems, input, parameters = {}, pool }: Rerun): Body<typeof RERUN> {
-  return tasks ? { tasks, reset: onlyFailedItems ? [] : tasks, input } : { parameters, pool };
+function bodyOf(rerun: Rerun): Body<typeof RERUN> {
+const { tasks, onlyFailedItems, failedOnly, input, parameters = {}, pool } = rerun;
+const body = tasks ? { tasks, reset: onlyFailedItems || failedOnly ? [] : tasks, input } : { parameters, pool };
+return failedOnly ? { ...body, failed_only: true } : body;
+}
+
+export function previewRerun(id: string, rerun: Rerun, signal: AbortSignal): Promise<api.RerunPreview> {
+return request("POST /api/v1/executions/{id}/re_run/preview", { path: { id }, body: bodyOf(rerun), signal });
 }
 
 /** Returns path and body of the request that runs an execution again. */

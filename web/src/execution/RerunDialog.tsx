@@ -5,12 +5,16 @@ import { createPortal } from "react-dom";
 import { type Rerun, rerunExecution } from "../api/executions.ts";
 import { randomName } from "../platform.ts";
 import { Confirm } from "../ui/Confirm.tsx";
+import { RerunPreview, useRerunPreview } from "./RerunPreview.tsx";
 import { RerunWarning } from "./RerunWarning.tsx";
 
 interface Props {
   /** ID of the execution. */
   id: string;
   rerun: Rerun;
+  /** The re-run of only what has failed, if that is possible. */
+  ofFailures?: Rerun;
+  prefersFailures?: boolean;
   title: string;
   warning?: string;
   /** What will run. */
@@ -19,7 +23,12 @@ interface Props {
 }
 
 /** Asks for confirmation, re-runs an execution and opens the new one. */
-export function RerunDialog({ id, rerun, title, warning, children, onClose }: Props): ReactNode {
+export function RerunDialog(props: Props): ReactNode {
+const { id, ofFailures, prefersFailures = false, title, warning, children, onClose } = props;
+const [isFailedOnly, setFailedOnly] = useState(prefersFailures);
+const rerun = isFailedOnly && ofFailures ? ofFailures : props.rerun;
+// A node without previews would ignore the choice, and run everything.
+const isUnconfirmed = !useRerunPreview(id, rerun).isSuccess && rerun === ofFailures;
   const navigate = useNavigate();
   // A double click runs it once.
   const [key, setKey] = useState(randomName);
@@ -34,12 +43,14 @@ export function RerunDialog({ id, rerun, title, warning, children, onClose }: Pr
       title={title}
       action="Re-run"
       isDestructive={false}
-      isPending={running.isPending}
+      isPending={running.isPending || isUnconfirmed}
       error={running.error}
       onConfirm={running.mutate}
       onClose={onClose}
     >
-      <p>{children}</p>
+      <p>{rerun === ofFailures ? "Each host and item continues from its own failure." : children}</p>
+{ofFailures && (<label><input type="checkbox" checked={isFailedOnly} onChange={event => setFailedOnly(event.target.checked)} /> Failed hosts only</label>)}
+<RerunPreview id={id} rerun={rerun} />
       <RerunWarning text={warning} />
     </Confirm>,
     document.body,

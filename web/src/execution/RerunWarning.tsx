@@ -7,7 +7,7 @@ import { workflowQuery } from "./queries.ts";
 export function useRerunWarning(workflows: string[], task = ""): string | undefined {
   const { isOlder } = useSession();
   const read = useQueries({ queries: [...new Set(workflows)].map(id => workflowQuery(id, isOlder)) });
-  const isNamed = (name: string): boolean => task.split(".").includes(name);
+  const isNamed = (name: string): boolean => task.split(/[.[]/).includes(name);
   return read
     .filter(({ data }) => data?.rerunWarningTasks?.some(isNamed) ?? true)
     .map(({ data }) => data?.rerunWarning)

@@ -7,6 +7,7 @@ import type { Action } from "../api/actions.ts";
 import { type Rerun, rerunExecution, rerunRequest } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { executionQuery, workflowQuery } from "../execution/queries.ts";
+import { useRerunPreview } from "../execution/RerunPreview.tsx";
 import { RerunWarning, useRerunWarning } from "../execution/RerunWarning.tsx";
 import { withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
@@ -47,18 +48,25 @@ export function RerunPage(): ReactNode {
         </nav>
         <h1>{task ? `Re-run from ${task.replaceAll(".", " › ")}` : `Re-run ${name}`}</h1>
         {task && <Following id={id} task={task} />}
-        <RerunWarning text={warning} />
+        {task && <Starts id={id} task={task} />}
+<RerunWarning text={warning} />
       </header>
       <Form id={id} task={task} source={source.data} action={action.data} />
     </div>
   );
 }
 
+function Starts({ id, task }: { id: string; task: string }): ReactNode {
+const { data } = useRerunPreview(id, { tasks: [task], onlyFailedItems: true });
+const hosts = [...new Set(data?.starts.flatMap(start => start.hosts))];
+return hosts.length > 0 && <p>Unless you change them, the hosts are {hosts.join(", ")}.</p>;
+}
+
 /** Says what runs after the task. */
 function Following({ id, task }: { id: string; task: string }): ReactNode {
   const { isOlder } = useSession();
   const { data } = useQuery(workflowQuery(id, isOlder));
-  const [first = task] = task.split(".");
+  const [first = task] = task.split(/[.[]/);
   const tasks = data ? followingTasks(data.graph, first) : [];
   if (tasks.length === 0) return null;
   return (
@@ -83,7 +91,7 @@ function Form({ id, task, source, action }: FormProps): ReactNode {
   const keepsSecrets = hasMoreThanShares(user) || (source.context?.user === user.name && !source.parent);
   const fields = keepsSecrets ? keepingFields(runFields, source) : runFields;
   const earlier = shownParameters(source);
-  const hasItems = task !== undefined && rowOfExecution(source).task?.item != null;
+  const hasItems = task !== undefined && rowOfExecution(source).task?.item != null && !task.endsWith("]");
   const [onlyFailedItems, setOnlyFailedItems] = useState(hasItems);
   const [pool, setPool] = useState<string>();
   // A double click runs it once.

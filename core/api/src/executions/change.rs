@@ -44,10 +44,12 @@ pub struct ExecutionUpdate {
 pub struct RerunOptions {
     /// Values that replace those of the original's parameters. Can't be combined with `tasks`.
     pub parameters: Option<Object>,
-    /// Tasks from which a workflow continues.
+    /// Tasks from which a workflow continues. `a.b` is a task in the workflow that `a` ran, and `a[2]` the third item.
     pub tasks: Option<Vec<String>>,
     /// Those of `tasks` whose succeeded items run again too.
     pub reset: Option<Vec<String>>,
+    /// Leaves out the hosts and items that have succeeded. Without `tasks`, a workflow continues from all its failures.
+    pub failed_only: Option<bool>,
     /// Values that replace those of the tasks' inputs, by task.
     pub input: Option<Object>,
     /// Reason to start even if the action's window is closed. Requires `action_override_window`.
@@ -75,4 +77,22 @@ pub enum UpdateOutcome {
     Rejected {
         faultstring: String,
     },
+}
+
+/// The work with which a re-run would begin.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct RerunPreview {
+    pub starts: Vec<RerunStart>,
+    /// Tasks that may follow, depending on the results.
+    pub later: Vec<String>,
+    pub needs_approval: bool,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct RerunStart {
+    /// The task and its item, as `tasks` spells them. Null if the whole action runs.
+    pub task: Option<String>,
+    pub action: String,
+    /// Empty if it names no hosts, or if they are known only once it runs.
+    pub hosts: Vec<String>,
 }

@@ -91,6 +91,7 @@ pub struct ContextRerun {
     pub reference: Option<String>,
     pub tasks: Option<Vec<String>>,
     pub reset: Option<Vec<String>>,
+    pub failed_only: Option<bool>,
     /// Ref of the rule whose unsuccessful run this repeats without changes.
     pub rule: Option<String>,
 }

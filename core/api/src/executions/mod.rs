@@ -37,6 +37,7 @@ endpoints! {
     CancelExecution { id }: Api DELETE "/executions/{id}", query: SecretsQuery => UpdateOutcome;
     RerunExecution { id }: Api POST "/executions/{id}/re_run", query: SecretsQuery, body: RerunOptions => Execution,
         status: CREATED;
+    PreviewRerun { id }: Api POST "/executions/{id}/re_run/preview", body: RerunOptions => RerunPreview;
     OverrideExecutionWindow { id }: Api POST "/executions/{id}/override_window", body: WindowOverrideRequest
         => Execution;
 

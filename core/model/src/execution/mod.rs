@@ -21,6 +21,7 @@ pub(crate) mod result_value;
 pub mod snapshot;
 mod start_time;
 pub mod status;
+mod task_path;
 pub mod trace;
 mod transition;
 mod untrusted;
@@ -50,6 +51,7 @@ pub use continuation::Continuation;
 pub use control::{CancelMode, HiddenFailure, PauseOrigin, WorkflowRevisions};
 pub use output::{OutputChunk, OutputType};
 pub use start_time::{SecretWait, WindowWait};
+pub use task_path::TaskPath;
 pub use transition::{InvalidTransition, StatusChange};
 pub use untrusted::{TemplateFragment, UntrustedData, UntrustedText};
 
@@ -223,6 +225,11 @@ impl Execution {
     pub fn continued(&self) -> Option<Id> {
         let link = self.context.server.rerun.get().filter(|link| !link.tasks.texts().is_empty())?;
         link.original.get().copied()
+    }
+
+    /// For a re-run of only what has failed, returns the execution whose successes count.
+    pub fn completes(&self) -> Option<Id> {
+        self.context.server.rerun.get().filter(|link| link.failed_only.get() == Some(&true))?.original.get().copied()
     }
 
     /// Returns the given approvals that cover the execution.

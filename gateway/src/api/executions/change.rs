@@ -1,15 +1,15 @@
-//! Requesting and re-running executions.
+//! Requesting executions.
 
-use api::executions::{CreateExecution, Execution, NewExecution, RerunExecution};
+use api::executions::{CreateExecution, Execution, NewExecution};
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
-use domain::executions::{self, Call, Requester, Rerun, RerunOptions};
+use domain::executions::{self, Call, Requester};
 use model::execution::context::{CheckedUser, Field};
-use model::{ExecutionContext, Object, WorkflowLanguage};
+use model::{ExecutionContext, Object};
 use serde_json::Value;
 
 use super::super::{pools, traces};
-use super::{find, prefer};
+use super::prefer;
 use crate::http::duration::checked_millis;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec, body};
 
@@ -104,69 +104,4 @@ pub(crate) async fn start(
     let execution = executions::request(ctx.services(), request).await?;
     tracing::debug!(execution = %execution.id, action = execution.action, "requested");
     prefer::respond(ctx, &execution, wait, secrets).await
-}
-
-/// Returns 400 unless the input names tasks that run again, each with an object.
-fn check_task_input(input: &Object, tasks: &[String]) -> Result<()> {
-    for (task, values) in input {
-        if !tasks.contains(task) {
-            return Err(ApiError::bad_request(format!("There is input for \"{task}\", which is not a task to rerun.")));
-        }
-        if !values.is_object() {
-            return Err(ApiError::bad_request(format!("The input for \"{task}\" is not an object.")));
-        }
-    }
-    Ok(())
-}
-
-impl Handler for RerunExecution {
-    const SPEC: Spec = Spec::requires("Re-run an execution.", Permission::ExecutionView);
-
-    async fn handle(self, ctx: RequestContext) -> Result<Response<Execution>> {
-        let (body, secrets) = (Self::body(&ctx)?, Self::query(&ctx)?);
-        let original = find(&ctx, &self.id, Permission::ExecutionView).await?;
-        require_action(&ctx, &original.action).await?;
-        pools::require_use(&ctx, body.pool.as_deref())?;
-        let parameters = body.parameters.unwrap_or_default();
-        let tasks = body.tasks.unwrap_or_default();
-        let reset = body.reset.unwrap_or_default();
-        let input = body.input.unwrap_or_default();
-        check_task_input(&input, &tasks)?;
-        // Admission checks the user's roles, and a token may permit less than these.
-        if !input.is_empty() && ctx.identity.permissions.is_some() {
-            ctx.require(Permission::ActionModify, Target::action(&original.action))?;
-        }
-        if !tasks.is_empty() || !reset.is_empty() {
-            if !parameters.is_empty() {
-                return Err(ApiError::bad_request(
-                    "Parameters override is not supported when re-running task(s) for a workflow.",
-                ));
-            }
-            if reset.iter().any(|task| !tasks.contains(task)) {
-                return Err(ApiError::bad_request("List of tasks to reset does not match the tasks to rerun."));
-            }
-            let language = WorkflowLanguage::from_current_runner_type(&original.runner_type);
-            if !matches!(language, Some(WorkflowLanguage::Orquesta | WorkflowLanguage::Mistral)) {
-                return Err(ApiError::bad_request("Task option is only supported for Orquesta workflows."));
-            }
-        }
-        let user = ctx.user_of(body.user)?;
-        let mut context = ExecutionContext::of_user(&user);
-        settle_user(&ctx, &user, &mut context).await?;
-        if let Some(reason) = &body.override_window {
-            context.set_window_override(super::window_override::authorize(
-                &ctx,
-                &original.action,
-                "override_window",
-                reason,
-            )?);
-        }
-        let delay = checked_millis("delay", body.delay)?;
-        let options = RerunOptions { parameters, tasks, reset, input, delay, pool: body.pool, id: ctx.derived_id };
-        let rerun = Rerun { original: &original, requester: requester(&ctx), context, options };
-        let wait = prefer::wait_limit(&ctx);
-        let again = executions::request(ctx.services(), rerun).await?;
-        tracing::debug!(execution = %again.id, original = %original.id, "re-run");
-        prefer::respond(&ctx, &again, wait, secrets).await
-    }
 }

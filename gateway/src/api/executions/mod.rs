@@ -17,6 +17,7 @@ mod output_search;
 mod output_text;
 mod prefer;
 mod read;
+mod rerun;
 pub mod row;
 mod search;
 pub mod status;
@@ -58,6 +59,7 @@ pub fn routes() -> Vec<Route> {
         endpoints::ListExecutionChildren,
         endpoints::GetExecutionWait,
         endpoints::RerunExecution,
+        endpoints::PreviewRerun,
         endpoints::OverrideExecutionWindow,
     ]
 }

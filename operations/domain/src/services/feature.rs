@@ -72,6 +72,7 @@ impl Feature {
     pub const LONG_CRONTAB_STEPS: Self = Self { name: "A crontab step that exceeds its range", since: 9 };
     /// Older nodes can't parse such a timer.
     pub const REVERSED_CRONTAB_RANGES: Self = Self { name: "A reversed range in a crontab line", since: 9 };
+    pub const PARTIAL_RERUNS: Self = Self { name: "Re-runs of single items or of failed hosts", since: 10 };
     pub const DAYLIGHT_SAVING: Self = Self { name: "daylight_saving", since: 10 };
     pub const ENCRYPTED_SETTINGS: Self = Self { name: "Encrypted settings", since: 10 };
 }

@@ -283,6 +283,7 @@ fn staged_task(staged: StoredStaged, instances: &Instances<'_>, lists: &mut Cont
         items
     });
     StagedTask {
+        named_items: Default::default(),
         ctx_in: lists.number(&staged.ctxs.incoming),
         id: staged.id,
         route: staged.route,

@@ -109,7 +109,7 @@ pub struct Rerun {
     pub context: Object,
 }
 
-/// Task, or item of a task, whose child workflow is re-run from some of its tasks.
+/// Task, or item of a task, that is re-run in part: a child workflow from some tasks, or an action on some hosts.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct NestedRerun {
     pub task: String,
@@ -117,6 +117,9 @@ pub struct NestedRerun {
     pub item: Option<u32>,
     /// Execution to re-run and the tasks in it: the value of `re-run` in the context of the new execution.
     pub link: Value,
+    /// The task's instance, once it has started. Its retries leave out the same hosts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub instance: Option<u32>,
 }
 
 /// Reports the status of an execution: completed, pending, paused, or running again.

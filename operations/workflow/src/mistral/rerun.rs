@@ -37,7 +37,8 @@ impl Instance {
 
     /// Returns the reason why the workflow can't continue from these tasks; `None` if it can.
     pub(crate) fn rerun_refusal(&self, tasks: &[String]) -> Option<String> {
-        let again = |task: &String| TaskRerun { task: task.clone(), route: 0, reset_items: false };
+        let again =
+            |task: &String| TaskRerun { task: task.clone(), route: 0, reset_items: false, ..Default::default() };
         self.find_tasks(Some(&Vec::from_iter(tasks.iter().map(again)))).err()
     }
 

@@ -168,6 +168,9 @@ pub struct StagedTask {
     /// The list of items, if a cleanup or a retry of the failed items may need it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item_values: Option<Arc<[Value]>>,
+    /// Items that a re-run has named, until they start. They run first, however many others have failed.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub named_items: BTreeSet<u32>,
     /// Not part of the serialised form: each item is stored alone.
     #[serde(skip)]
     pub items: Option<Items>,

@@ -84,6 +84,7 @@ pub fn reruns(tasks: &Value) -> Option<Vec<TaskRerun>> {
         task: task["task_id"].as_str().unwrap_or_default().to_owned(),
         route: task["route"].as_u64().and_then(|route| u32::try_from(route).ok()).unwrap_or_default(),
         reset_items: task["reset_items"].as_bool().unwrap_or_default(),
+        ..Default::default()
     };
     Some(tasks.iter().map(request).collect())
 }

@@ -57,9 +57,9 @@ async fn cancel_waits_for_what_runs_and_a_rerun_continues() {
     engine.deliver(id(1), &message::status(first.id, 1, Status::Failed, Some(&json!("x")), now())).await.unwrap();
     assert_eq!(world.end().unwrap().status, Status::Canceled);
     world.reports.lock().clear();
-    let again = message::TaskRerun { task: "a".to_owned(), route: 0, reset_items: false };
+    let again = message::TaskRerun { task: "a".to_owned(), route: 0, reset_items: false, ..Default::default() };
     let link = json!({"ref": first.id, "tasks": ["below"]});
-    let below = message::NestedRerun { task: "a".to_owned(), route: 0, item: None, link: link.clone() };
+    let below = message::NestedRerun { task: "a".to_owned(), route: 0, item: None, instance: None, link: link.clone() };
     let context = json!({"st2": {"action_execution_id": id(3)}}).as_object().cloned().unwrap();
     let rerun = message::Rerun { tasks: Some(vec![again]), below: vec![below], context };
     engine.deliver(id(1), &message::rerun(id(3), rerun, now())).await.unwrap();

@@ -113,7 +113,7 @@ impl Run {
     }
 
     pub async fn rerun(&mut self, task: &str) {
-        let tasks = Some(vec![TaskRerun { task: task.to_owned(), route: 0, reset_items: false }]);
+        let tasks = Some(vec![TaskRerun { task: task.to_owned(), route: 0, reset_items: false, ..Default::default() }]);
         self.send(|execution, at| message::rerun(execution, Rerun { tasks, ..Rerun::default() }, at)).await;
     }
 

@@ -189,7 +189,9 @@ impl Player {
             }
             "rerun" => {
                 let tasks = request.tasks.iter();
-                let tasks = tasks.map(|task| TaskRerun { task: task.clone(), route: 0, reset_items: false }).collect();
+                let tasks = tasks
+                    .map(|task| TaskRerun { task: task.clone(), route: 0, reset_items: false, ..Default::default() })
+                    .collect();
                 let rerun = Rerun { tasks: Some(tasks), ..Rerun::default() };
                 self.send(source, MessageBody::Rerun { execution: source, rerun });
             }

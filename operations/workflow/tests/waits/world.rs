@@ -198,7 +198,10 @@ impl World {
         }
         self.succeeded.retain(|(task, _)| !void.contains(task));
         (self.is_paused, self.shown) = (false, Status::Running);
-        let tasks = chosen.iter().map(|task| TaskRerun { task: name(*task), route: 0, reset_items: false }).collect();
+        let tasks = chosen
+            .iter()
+            .map(|task| TaskRerun { task: name(*task), route: 0, reset_items: false, ..Default::default() })
+            .collect();
         let execution = Id::of_content(b"re-run");
         self.send(execution, MessageBody::Rerun { execution, rerun: Rerun { tasks: Some(tasks), ..Rerun::default() } });
     }

@@ -9,6 +9,7 @@ mod coverage;
 mod holds;
 pub mod jobs;
 mod limits;
+pub mod reruns;
 pub mod rights;
 mod secrets;
 mod start_policies;
@@ -100,6 +101,7 @@ pub fn at_end(sim: &Simulation) -> Result<()> {
     alarms::at_end(sim)?;
     jobs::at_end(sim)?;
     teams::at_end(sim)?;
+    reruns::at_end(&sim.world)?;
     waits::at_end(&sim.world)?;
     secrets::at_end(sim)
 }

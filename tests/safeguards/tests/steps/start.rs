@@ -5,6 +5,7 @@ use serde_json::json;
 
 use super::host_name;
 use crate::checks::require;
+use crate::checks::reruns::item_path;
 use crate::checks::rights::answered;
 use crate::scenario::{APPROVE, Edit, SECRET, Switch, User, WORK, WORKFLOWS, Way, definition};
 use crate::simulation::Simulation;
@@ -78,17 +79,21 @@ pub fn rerun_task(
             && (!only_failed || work.status.is_failed())
     };
     let Some(work) = world.pick(pick, applies) else { return Ok(false) };
-    let (task, root) = (task_path(world, work), world.root(work));
+    let is_orquesta = world.upwards(work).skip(1).all(|above| above.is_orquesta());
+    let names_item = is_orquesta && also.is_none() && pick % 2 == 1;
+    let (task, root) = (if names_item { item_path(world, work) } else { task_path(world, work) }, world.root(work));
     let is_other = |other: &Work| {
         world.is_within(other, root) && world.task_of(other).is_some() && task_path(world, other) != task
     };
     let second = also.and_then(|pick| world.pick(pick, is_other));
-    let tasks: Vec<String> = [work].into_iter().chain(second).map(|work| task_path(world, work)).collect();
+    let tasks: Vec<String> = [task.clone()].into_iter().chain(second.map(|work| task_path(world, work))).collect();
     let (path, is_permitted) =
         (format!("/executions/{}/re_run", root.id), world.may_run(user, &root.action) && !world.is_guest(user, root));
     let mut body = json!({"tasks": tasks});
     if !only_failed {
         body["reset"] = json!(tasks);
+    } else if is_orquesta && pick.is_multiple_of(3) {
+        body["failed_only"] = json!(true);
     }
     // An edit may be refused at once or when the task starts, so the checks judge it by its effects.
     match edit {
@@ -99,7 +104,12 @@ pub fn rerun_task(
         Some(Edit::Deciders) => body["input"][task] = json!({"users": [user], "allow_requester": true}),
         None => {}
     }
-    answered(&sim.send(user, "POST", &path, &body)?, is_permitted)?;
+    let preview = sim.call(user, "POST", &format!("{path}/preview"), &body)?;
+    let answer = sim.send(user, "POST", &path, &body)?;
+    if answered(&answer, is_permitted)? && is_orquesta && !sim.world.is_racing {
+        require!(preview.is_accepted(), "rerun-as-previewed", "the preview was refused: {}", preview.text);
+        sim.world.previews.insert(serde_json::from_value(answer.body["id"].clone())?, preview.body);
+    }
     Ok(true)
 }
 

@@ -30,6 +30,8 @@ pub struct World<'a> {
     setups: Vec<Setup>,
     /// Until then, the node may still use the former choices.
     pub choices_known_from: Timestamp,
+    /// The previews of re-runs from tasks.
+    pub previews: BTreeMap<Id, serde_json::Value>,
     pub alerts: Vec<FiringAlert>,
     /// By host; `None` stands for all.
     pub mutes: BTreeMap<Option<String>, Mute>,
@@ -64,6 +66,7 @@ impl<'a> World<'a> {
             drafts: BTreeMap::new(),
             setups: vec![Setup::new(scenario)],
             choices_known_from: START,
+            previews: BTreeMap::new(),
             alerts: Vec::new(),
             mutes: BTreeMap::new(),
             job_ticks: 0,

@@ -165,6 +165,20 @@ impl FieldValue for u64 {
     }
 }
 
+impl FieldValue for bool {
+    fn from_json(value: Value) -> Result<Self, Value> {
+        value.as_bool().ok_or(value)
+    }
+
+    fn to_json(&self) -> Value {
+        (*self).into()
+    }
+
+    fn json_footprint(&self) -> usize {
+        VALUE_BYTES
+    }
+}
+
 impl FieldValue for Id {
     fn from_json(value: Value) -> Result<Self, Value> {
         // An id is written in lower case.

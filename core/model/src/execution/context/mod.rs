@@ -133,6 +133,8 @@ json_struct! {
         tasks: Vec<String> = "tasks",
         /// Those of `tasks` for which all items run again.
         reset: Vec<String> = "reset",
+        /// Set if hosts, items and tasks that have succeeded are left out.
+        failed_only: bool = "failed_only",
         /// Ref of the rule whose unsuccessful run this repeats without changes.
         rule: String = "rule",
         ..rest: OtherMembers,

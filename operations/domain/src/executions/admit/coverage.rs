@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::execution::TaskPath;
 use model::{Id, Timestamp};
 
 use super::history::{Deciders, Definition, History, PastApproval, Place};
@@ -13,6 +14,7 @@ pub(super) struct Proposal {
     /// Tasks of which all items run again.
     pub reset: Vec<String>,
     pub is_edited: bool,
+    pub is_failed_only: bool,
     /// Definitions of the history that the re-run would no longer use.
     pub replaced: BTreeSet<Definition>,
 }
@@ -70,24 +72,37 @@ fn repeated_successes<'a>(history: &History, proposal: &'a Proposal) -> Vec<(&'a
     let is_done = history.runs.iter().max_by_key(|run| (run.started_at, run.id)).is_some_and(|run| run.has_succeeded);
     let approvals = BTreeSet::from_iter(history.approvals.iter().map(|approval| approval.id));
     let latest_success = |named: &'a String| {
+        let plain = &TaskPath::without_items(named);
         // A task without an action leaves no execution, so any work may follow it.
-        if !history.tasks.contains_key(named) {
+        if !history.tasks.contains_key(plain) {
             let done =
                 history.tasks.values().flatten().filter(|past| past.has_succeeded && !approvals.contains(&past.id));
             return Some((named, done.map(|past| past.started_at).max()?));
         }
-        let repeated =
-            BTreeSet::from_iter(history.repeated(named, &proposal.reset).into_iter().map(|past| &past.items[..]));
+        let repeated = BTreeSet::from_iter(
+            history
+                .repeated(named, &proposal.reset)
+                .into_iter()
+                .filter(|past| !(proposal.is_failed_only && past.has_succeeded))
+                .map(|past| &past.items[..]),
+        );
         let within = history
             .tasks
             .keys()
-            .filter(|task| is_within(task, named))
+            .filter(|task| is_within(task, plain))
             .flat_map(|task| history.latest(task).into_values());
         let again = within.filter(|past| (0..=past.items.len()).any(|depth| repeated.contains(&past.items[..depth])));
         let has_items = repeated.iter().any(|items| !items.is_empty());
         Some((
             named,
-            again.filter(|past| past.has_succeeded || (is_done && !has_items)).map(|past| past.started_at).max()?,
+            again
+                .filter(|past| {
+                    past.has_succeeded
+                        || (past.has_healthy_hosts && !proposal.is_failed_only)
+                        || (is_done && !has_items)
+                })
+                .map(|past| past.started_at)
+                .max()?,
         ))
     };
     proposal.tasks.iter().filter_map(latest_success).collect()
@@ -141,13 +156,20 @@ mod tests {
             ("each.reload", &[1], false),
             ("ping", &[0], true),
             ("ping", &[1], false),
+            ("fleet", &[], false),
             ("pay", &[], false),
             ("pay", &[], true),
             ("mail", &[], true),
             ("mail", &[], false),
         ] {
             let started_at = Timestamp::default();
-            let past = PastTask { id: Id::fresh(started_at), items: items.to_vec(), started_at, has_succeeded };
+            let past = PastTask {
+                id: Id::fresh(started_at),
+                items: items.to_vec(),
+                started_at,
+                has_succeeded,
+                has_healthy_hosts: task == "fleet",
+            };
             history.tasks.entry(task.to_owned()).or_default().push(past);
         }
         for (task, resets, expected) in [
@@ -156,12 +178,14 @@ mod tests {
             ("each", false, true),
             ("ping", false, false),
             ("ping", true, true),
+            ("fleet", false, true),
             ("pay", false, true),
             ("mail", true, false),
         ] {
             let tasks = vec![task.to_owned()];
             let reset = if resets { tasks.clone() } else { Vec::new() };
-            let proposal = Proposal { tasks, reset, is_edited: false, replaced: BTreeSet::new() };
+            let proposal =
+                Proposal { tasks, reset, is_failed_only: false, is_edited: false, replaced: BTreeSet::new() };
             assert_eq!(!repeated_successes(&history, &proposal).is_empty(), expected, "{proposal:?}");
         }
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use budget::Budget;
+use model::execution::TaskPath;
 use model::{Execution, Object};
 use serde_json::Value;
 use store::StoreExt;
@@ -111,7 +112,7 @@ async fn require_common_values(
     input: &Object,
 ) -> Result<()> {
     let (mut seen, mut owners, before) = (BTreeSet::new(), BTreeMap::<&String, Vec<&[u64]>>::new(), Budget::mark());
-    for past in history.tasks.get(task).into_iter().flatten() {
+    for past in history.tasks.get(&TaskPath::without_items(task)).into_iter().flatten() {
         before.refund();
         if !past.items.is_empty()
             && seen.insert(&past.items)
@@ -152,7 +153,7 @@ async fn compare(
     input: &Object,
 ) -> Result<(Option<Execution>, BTreeSet<String>)> {
     let (mut former, mut changed, before) = (None, BTreeSet::new(), Budget::mark());
-    for past in history.tasks.get(task).into_iter().flatten().rev() {
+    for past in history.tasks.get(&TaskPath::without_items(task)).into_iter().flatten().rev() {
         before.refund();
         let Some(execution) = services.store.read::<Execution>(past.id).await? else { continue };
         changed.extend(changed_names(&*secrets::parameters(services, &execution)?, input));

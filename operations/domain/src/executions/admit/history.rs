@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use budget::Budget;
+use model::execution::TaskPath;
 use model::execution::coverage::Coverage;
 use model::{Execution, Id, Status, Timestamp};
 use store::{Query, StoreExt};
 
 use crate::executions::record::ancestors::generations;
 use crate::executions::record::secrets::ExecutionSecrets;
+use crate::executions::show::host_results::HostResults;
 use crate::executions::wait::{approval, inquiry};
 use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};
@@ -48,6 +50,8 @@ pub(super) struct PastTask {
     pub items: Vec<u64>,
     pub started_at: Timestamp,
     pub has_succeeded: bool,
+    /// `true` if it has failed, but not on all of its hosts.
+    pub has_healthy_hosts: bool,
 }
 
 #[derive(Debug)]
@@ -137,9 +141,12 @@ impl History {
 
     /// Returns those of [`Self::latest`] that a re-run from the task repeats. At each level, items that have succeeded are
     /// left out if one beside them hasn't, unless their task is in `reset`.
-    pub fn repeated(&self, task: &str, reset: &[String]) -> Vec<&PastTask> {
+    pub fn repeated(&self, path: &str, reset: &[String]) -> Vec<&PastTask> {
+        let task = &*TaskPath::without_items(path);
         let (mut repeated, mut depth) = (Vec::from_iter(self.latest(task).into_values()), 0);
-        for level in task.match_indices('.').map(|(end, _)| &task[..end]).chain([task]) {
+        for (level, named) in
+            task.match_indices('.').map(|(end, _)| &task[..end]).chain([task]).zip(TaskPath::levels(path))
+        {
             let latest = self.latest(level);
             let above = std::mem::replace(&mut depth, latest.keys().map(|items| items.len()).max().unwrap_or_default());
             let unfinished = BTreeSet::from_iter(
@@ -149,7 +156,9 @@ impl History {
                 let own = past.items.get(..depth).and_then(|items| latest.get(items));
                 own.is_some_and(|own| own.has_succeeded) && unfinished.contains(&past.items.get(..above))
             };
-            if !reset.iter().any(|name| name == level) {
+            if let Some(item) = named.item {
+                repeated.retain(|past| past.items.get(above).is_none_or(|own| *own == u64::from(item)));
+            } else if !reset.iter().any(|name| TaskPath::without_items(name) == level) {
                 repeated.retain(|past| !is_left_out(past));
             }
         }
@@ -181,10 +190,18 @@ impl History {
             items: place.items.clone(),
             started_at,
             has_succeeded: task.status == Status::Succeeded,
+            has_healthy_hosts: task.status != Status::Succeeded
+                && !Box::pin(HostResults::read(services, task)).await?.succeeded.is_empty(),
         };
         self.tasks.entry(place.task.clone()).or_default().push(past);
         if task.runner_type != approval::RUNNER {
-            self.add_definition(Definition::Action { reference: action, snapshot: task.action_snapshot }, started_at);
+            // A step's own action is a part of its workflow's definition.
+            if task.registered_action() == action {
+                self.add_definition(
+                    Definition::Action { reference: action, snapshot: task.action_snapshot },
+                    started_at,
+                );
+            }
             return Ok(());
         }
         let asked = inquiry::read(services, task).await?;

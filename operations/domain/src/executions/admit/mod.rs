@@ -76,6 +76,7 @@ pub use self::task::Task;
 use crate::executions::StoredExecution;
 use crate::executions::basis::Basis;
 use crate::executions::basis::decision::{Facts, Question, Verdict, decide};
+use crate::executions::show::host_results::HostResults;
 use crate::executions::wait::approval_settings::REMIND;
 use crate::executions::wait::window;
 use crate::{DomainError, Feature, Result, Services};
@@ -114,6 +115,7 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
             Box::pin(repeat::require_valid(services, &admitted)).await?;
         }
         admitted.execution.admitted_for = entitled;
+        HostResults::before(services, &admitted.execution).await?.narrow(&mut admitted.execution.hosts);
         files.admit(services, &mut admitted).await?;
         if let Some(workflow) = workflow.filter(|_| admitted.failure.is_none()) {
             consents::admit_task(services, workflow, &mut admitted, &fixed).await?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::access::rbac::GrantOrigin;
 use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
-use model::execution::{Continuation, UntrustedText};
+use model::execution::{Continuation, TaskPath, UntrustedText};
 use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _, Status};
 
 use super::history::History;
@@ -15,10 +15,11 @@ use crate::access::rights::{self, Requester};
 use crate::executions::control::steering;
 use crate::executions::record::secrets::{self, ExecutionSecrets};
 use crate::executions::record::{draft, mask};
+use crate::executions::show::host_results::HostResults;
 use crate::routes::audience::rule_of;
 use crate::secrets::external_secrets::check_rerun;
 use crate::services::catalog::Plan;
-use crate::{Denial, DomainError, Result, Services};
+use crate::{Denial, DomainError, Feature, Result, Services};
 
 /// A user's request to run an execution again, or to continue its workflow from some tasks.
 #[derive(Debug, Clone)]
@@ -39,6 +40,8 @@ pub struct RerunOptions {
     pub tasks: Vec<String>,
     /// Those of `tasks` for which all items run again, not only the failed ones.
     pub reset: Vec<String>,
+    /// Leaves out the hosts and items that have succeeded.
+    pub is_failed_only: bool,
     /// Values that replace those of the tasks' inputs, by task.
     pub input: Object,
     /// In milliseconds.
@@ -82,7 +85,13 @@ pub(super) async fn inherit(services: &Services, original: &Execution) -> Result
 impl Rerun<'_> {
     pub(super) async fn into_request(self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
         let Self { original, requester, mut context, options } = *self;
-        let RerunOptions { parameters, tasks, reset, input, delay, pool, id } = options;
+        let RerunOptions { parameters, mut tasks, reset, is_failed_only, input, delay, pool, id } = options;
+        if is_failed_only || tasks.iter().any(|path| TaskPath::levels(path).any(|level| level.item.is_some())) {
+            services.require(Feature::PARTIAL_RERUNS)?;
+        }
+        if is_failed_only {
+            tasks = Box::pin(failed_part(services, original, tasks)).await?;
+        }
         // A route checks permissions on actions, but not the limits of teams.
         let caller = if matches!(requester, Requester::Route) { context.user.as_deref() } else { requester.user() };
         let requester = requester.user();
@@ -134,11 +143,31 @@ impl Rerun<'_> {
             original: Field::new(original.id),
             tasks,
             reset,
+            failed_only: is_failed_only.then_some(true).into(),
             rule,
             ..RerunLink::default()
         });
         Ok(ExecutionRequest { origin: Origin::Rerun { is_validated }, context, delay, id, ..request })
     }
+}
+
+/// Returns the tasks from which a re-run of only the failures continues. Fails if the execution has no such part.
+async fn failed_part(services: &Services, original: &Execution, named: Vec<String>) -> Result<Vec<String>> {
+    let reason = match services.workflows() {
+        _ if !original.status.is_completed() => "The execution hasn't completed.",
+        Some(workflows) if original.is_orquesta() => {
+            match if named.is_empty() { workflows.failed_tasks(original).await? } else { named } {
+                tasks if tasks.is_empty() => "The workflow has no failed task.",
+                tasks => return Ok(tasks),
+            }
+        }
+        _ if original.action_is_workflow => "Mistral workflows and action chains can't be re-run on failed hosts only.",
+        _ if original.status == Status::Succeeded && HostResults::read(services, original).await?.failed.is_empty() => {
+            "Nothing has failed in this execution."
+        }
+        _ => return Ok(Vec::new()),
+    };
+    Err(DomainError::Invalid(reason.to_owned()))
 }
 
 /// Returns `true` if a user who has only a share repeats what another user, a rule or a workflow has requested.

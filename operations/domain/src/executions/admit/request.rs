@@ -131,7 +131,7 @@ pub(crate) async fn entitled_users(services: &Services, work: &Work<'_>) -> Resu
             Vec::from_iter(rerun.requester.user().or(rerun.context.user.as_deref()).map(Principal::parse)),
         ),
         Work::Task(task) => {
-            let edit = task.parent.continuation.as_ref().filter(|_| task.parent.task_input.contains_key(task.name));
+            let edit = task.parent.continuation.as_ref().filter(|_| task.edits().is_some());
             let editor = edit.and_then(|continuation| continuation.editor.as_deref());
             let authors =
                 task.parent.authors.iter().map(OwnedPrincipal::as_principal).filter(|author| !author.is_team());

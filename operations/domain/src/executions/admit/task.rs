@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::execution::{TemplateFragment, UntrustedText};
+use model::execution::{TaskPath, TemplateFragment, UntrustedText};
 use model::{Action, Execution, ExecutionContext, Id, Object, OwnedPrincipal, PinnedRevisions};
 use serde_json::Value;
 
@@ -85,7 +85,7 @@ impl<'a> Task<'a> {
         rights::require_authors(services, &parent.authors, self.action).await?;
         recursion::require_below_limit(services, parent, self.action, depth).await?;
         let (mut authors, mut inherited) = (parent.authors.clone(), BTreeSet::new());
-        if let Some(Value::Object(edited)) = parent.task_input.get(self.name) {
+        if let Some(edited) = self.edits() {
             // The user of this re-run, or of an earlier one, wrote these.
             let editor = parent.continuation.as_ref().and_then(|continuation| continuation.editor.as_deref());
             authors.extend(editor.map(OwnedPrincipal::parse));
@@ -137,6 +137,13 @@ impl<'a> Task<'a> {
             placeholders,
             ..ExecutionRequest::default()
         })
+    }
+
+    /// Returns the values that a re-run gives this item, or else its whole task.
+    pub(super) fn edits(&self) -> Option<&'a Object> {
+        let item = self.context.task().and_then(|link| u32::try_from(*link.item_id.get()?).ok());
+        let input = &self.parent.task_input;
+        input.get(&TaskPath::spell(self.name, item)).or_else(|| input.get(self.name))?.as_object()
     }
 
     /// Applies the edits of a re-run. They are checked again here, because an expression may name the task's action.

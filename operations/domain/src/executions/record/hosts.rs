@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::execution::hosts::{Hosts, host_key, host_names};
+use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::schema::{item_schema, mask, property_schemas};
 use model::{Execution, Object, has_text};
 use serde_json::Value;
@@ -66,7 +67,7 @@ fn collect(schema: &Value, value: &Value, texts: &mut Vec<String>) {
 }
 
 /// Returns the hosts in a request's rendered parameters, and in the constant defaults of the others.
-pub(crate) fn in_request(
+pub fn in_request(
     plan: &Plan,
     parameters: &Object,
     secrets: &SecretTexts,
@@ -85,7 +86,9 @@ pub(crate) fn in_request(
 
 /// Adds the hosts in `texts` to the execution of an attempt. Writes only if some are new.
 pub async fn record(services: &Services, claimed: &Execution, texts: &[String], secrets: &SecretTexts) -> Result<()> {
-    if extended(claimed.hosts.as_deref(), texts, secrets) == claimed.hosts {
+    // The parameters of a re-run on the failed hosts still name the others.
+    let is_narrowed = claimed.completes().is_some() && claimed.hosts.is_some() && claimed.action != PLAYBOOK_ACTION;
+    if is_narrowed || extended(claimed.hosts.as_deref(), texts, secrets) == claimed.hosts {
         return Ok(());
     }
     let added = update(services, claimed.id, |execution, _| {

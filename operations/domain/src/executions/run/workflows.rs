@@ -1,6 +1,7 @@
 //! Notification of workflows about their executions. The node provides the receiver
 //! ([`crate::Services::with_workflows`]), so that the scheduler and the workflow engine don't depend on each other.
 
+use api::executions::RerunPreview;
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use model::{Action, Execution, Id, Versioned};
@@ -35,6 +36,16 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
     /// unavailable, that is left to the re-run's runner.
     async fn check_rerun(&self, _rerun: &Execution) -> Result<()> {
         Ok(())
+    }
+
+    /// Returns the innermost tasks at which a workflow has failed, as a re-run spells them.
+    async fn failed_tasks(&self, _workflow: &Execution) -> Result<Vec<String>> {
+        Ok(Vec::new())
+    }
+
+    /// Returns the work with which an admitted re-run from tasks would begin.
+    async fn preview_rerun(&self, _rerun: &Execution) -> Result<RerunPreview> {
+        Ok(RerunPreview::default())
     }
 
     /// Deletes a part of the stored state of a completed execution's workflow, unless the workflow continues under

@@ -145,8 +145,19 @@ impl OrquestaInstance {
             self.effects.launches += 1;
             // With a concurrency limit, only the first items of an attempt are delayed.
             let waits = begins_retry || item.is_none_or(|item| concurrency.is_none_or(|limit| i64::from(item) < limit));
-            let is_this = |below: &NestedRerun| *below.task == *task && below.route == route && below.item == item;
-            let again = self.nested_reruns.iter().position(is_this);
+            let is_this = |below: &NestedRerun| {
+                *below.task == *task
+                    && below.route == route
+                    && below.item == item
+                    && below.instance.is_none_or(|known| known == seq)
+            };
+            let again = self.nested_reruns.iter().position(is_this).map(|at| match &mut self.nested_reruns[at] {
+                NestedRerun { link, instance, .. } if link.get("tasks").is_none() => {
+                    *instance = Some(seq);
+                    link.clone()
+                }
+                _ => self.nested_reruns.swap_remove(at).link,
+            });
             let order = ChildExecutionRequest {
                 id,
                 parent: self.effects.execution,
@@ -166,7 +177,7 @@ impl OrquestaInstance {
                 at: env.now,
                 pool: pool.map(Into::into),
                 chain: None,
-                again: again.map(|at| self.nested_reruns.swap_remove(at).link),
+                again,
                 mistral: None,
                 cleanup: self.conductor.section(),
                 settings: None,

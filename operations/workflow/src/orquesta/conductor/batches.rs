@@ -40,6 +40,13 @@ impl Conductor {
     pub(super) fn item_event(&self, place: TaskRoute, status: Status, others: Option<OtherItems>) -> Event {
         let staged = self.index.staged(place).and_then(|number| self.state.staged.get(&number));
         let has_timed_out = self.has_timed_out(place);
+        if status == Status::Succeeded
+            && others == Some(OtherItems::Failed)
+            && !has_timed_out
+            && staged.is_some_and(|staged| !staged.named_items.is_empty())
+        {
+            return Event::Action(status, Some(OtherItems::Incomplete));
+        }
         let staged = staged.filter(|staged| others.is_some() && (staged.max_failures.is_some() || has_timed_out));
         let Some((staged, items)) = staged.and_then(|staged| Some((staged, staged.items.as_ref()?))) else {
             return Event::Action(status, others);

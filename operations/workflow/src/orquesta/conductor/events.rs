@@ -211,6 +211,9 @@ impl Conductor {
         }
         let others = task::regards_others(*status).then(|| index::others(items, Some(item_index)));
         self.index.unstored.items.insert((number, *item));
+        if self.state.staged.get_mut(&number).is_some_and(|staged| staged.named_items.remove(item)) {
+            self.index.unstored.staged.insert(number);
+        }
         others
     }
 

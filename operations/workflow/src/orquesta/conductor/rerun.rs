@@ -7,14 +7,17 @@ use serde::{Deserialize, Serialize};
 
 use super::base::{ConductError, Conductor, Result};
 use super::index::TaskRoute;
-use crate::orquesta::{ErrorEntry, Items, RetryState, Status, TaskState};
+use crate::orquesta::{ErrorEntry, Items, RetryState, StagedTask, Status, TaskState};
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskRerun {
     pub task: String,
     pub route: u32,
     /// Runs all items again, not only the failed ones.
     pub reset_items: bool,
+    /// If there are any, only these items run again, and the others keep their outcomes.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub items: BTreeSet<u32>,
 }
 
 impl Conductor {
@@ -43,7 +46,22 @@ impl Conductor {
         }
         let followers = self.followers(&chosen);
         for seq in chosen.keys() {
-            self.forget_errors(&self.state.tasks[*seq as usize].id.clone());
+            let task = &self.state.tasks[*seq as usize];
+            let mut named =
+                requests.into_iter().flatten().filter(|request| *request.task == *task.id && !request.items.is_empty());
+            let still_fails = named.any(|request| {
+                (0..)
+                    .zip(task.items.iter().flatten())
+                    .any(|(item, status)| status.is_abended() && !request.items.contains(&item))
+            });
+            let id = task.id.clone();
+            self.forget_errors(&id);
+            if still_fails {
+                self.log(
+                    ErrorEntry::new(format!("Task {id} has other failed items, which weren't re-run."))
+                        .of_task(&id, None),
+                );
+            }
         }
         chosen.retain(|seq, _| !followers.contains(seq));
         self.supersede(&followers.iter().chain(chosen.keys()).copied().collect());
@@ -53,7 +71,10 @@ impl Conductor {
             (task.id.clone(), task.route)
         });
         for seq in by_name {
-            self.again(seq, chosen[&seq]);
+            let task = &self.state.tasks[seq as usize];
+            let request =
+                requests.into_iter().flatten().find(|request| *request.task == *task.id && request.route == task.route);
+            self.again(seq, chosen[&seq], request.map(|request| request.items.clone()).unwrap_or_default());
         }
         // Engine commands such as `fail` log their errors again if they run again.
         for command in self.commands() {
@@ -100,7 +121,10 @@ impl Conductor {
             let node = self.program.graph.node_of(&request.task).filter(|_| is_reopenable);
             match node.and_then(|node| self.index.latest((node, request.route))) {
                 Some(seq) => {
-                    chosen.insert(seq, request.reset_items);
+                    let count = self.state.tasks[seq as usize].items.as_ref().map_or(0, Vec::len);
+                    let absent = request.items.iter().filter(|item| **item as usize >= count);
+                    unknown.extend(absent.map(|item| format!("{}[{item}]", request.task)));
+                    chosen.insert(seq, request.reset_items && request.items.is_empty());
                 }
                 None => unknown.push(format!("{}|{}", request.task, request.route)),
             }
@@ -206,13 +230,15 @@ impl Conductor {
 
     /// Stages an instance again. A with-items task that is still staged keeps its instance and items; other tasks get a
     /// new instance.
-    fn again(&mut self, seq: u32, reset_items: bool) {
+    fn again(&mut self, seq: u32, reset_items: bool, named: BTreeSet<u32>) {
         self.set_term(seq, false);
         let task = self.state.tasks[seq as usize].clone();
         let Some(node) = self.program.graph.node_of(&task.id) else { return };
         let place = (node, task.route);
         let has_failed_items = task.items.iter().flatten().any(|status| status.is_abended());
-        if (task.status == Status::Canceled || (task.status == Status::Succeeded && has_failed_items))
+        if (!named.is_empty()
+            || task.status == Status::Canceled
+            || (task.status == Status::Succeeded && has_failed_items))
             && !reset_items
             && self.index.staged(place).is_none()
             && let Some(statuses) = &task.items
@@ -223,16 +249,20 @@ impl Conductor {
         if let Some(number) = number
             && let Some(staged) = self.state.staged.get_mut(&number)
             && let Some(items) = &mut staged.items
-            && items.tally().any(|status| status != Status::Succeeded)
+            && (!named.is_empty() || items.tally().any(|status| status != Status::Succeeded))
         {
             staged.completed = false;
             for item in 0..items.len() {
                 let status = items.statuses()[item];
-                if reset_items || status != Status::Succeeded {
+                // A canceled item would cancel the task again.
+                let is_named =
+                    status == Status::Canceled || u32::try_from(item).is_ok_and(|item| named.contains(&item));
+                if is_named || (named.is_empty() && (reset_items || status != Status::Succeeded)) {
                     items.set(item, Status::Unset);
                     self.index.unstored.items.insert((number, u32::try_from(item).unwrap_or(u32::MAX)));
                 }
             }
+            staged.named_items = named;
             self.index.stage(place, number);
             return;
         }
@@ -263,6 +293,19 @@ impl Conductor {
             self.index.unstored.errors = 0;
             self.index.logged = self.state.errors.iter().map(ErrorEntry::fingerprint).collect();
         }
+    }
+
+    /// Returns the tasks that are ready to run, with their routes. A task whose list is known has the items that will run.
+    pub fn upcoming(&self) -> Vec<(Arc<str>, u32, Option<Vec<u32>>)> {
+        let pending = |staged: &StagedTask| {
+            let items = staged.items.as_ref()?;
+            let is_stopped = super::batches::has_too_many_failures(staged);
+            let unset =
+                (0..).zip(items.statuses()).filter(|(_, status)| **status == Status::Unset).map(|(item, _)| item);
+            Some(unset.filter(|item| !is_stopped || staged.named_items.contains(item)).collect())
+        };
+        let ready = self.state.current_staged().map(|(_, staged)| staged).filter(|staged| staged.is_schedulable());
+        ready.map(|staged| (staged.id.clone(), staged.route, pending(staged))).collect()
     }
 
     /// Returns `true` if a re-run has nothing to do.

@@ -107,7 +107,7 @@ impl Conductor {
         if let Some(with) = &task.with {
             let has_timed_out =
                 program.graph.node_of(&staged.id).is_some_and(|node| self.has_timed_out((node, staged.route)));
-            if has_timed_out || batches::has_too_many_failures(staged) {
+            if has_timed_out || (batches::has_too_many_failures(staged) && staged.named_items.is_empty()) {
                 return Ok(None);
             }
             return self.render_with(number, task, with, env);
@@ -157,8 +157,15 @@ impl Conductor {
                 usize::try_from(concurrency).unwrap_or(usize::MAX).saturating_sub(taken as usize)
             }
         };
-        let limit = rendered.batches.as_ref().map_or(limit, |sizes| batches::startable_items(sizes, items, limit));
-        let chosen = items.pending_items(limit);
+        let chosen = if staged.named_items.is_empty() {
+            let limit = rendered.batches.as_ref().map_or(limit, |sizes| batches::startable_items(sizes, items, limit));
+            items.pending_items(limit)
+        } else {
+            // One at a time is within the size of any batch.
+            let limit =
+                if rendered.batches.is_some() { usize::from(!items.tally().any(Status::takes_slot)) } else { limit };
+            staged.named_items.iter().take(limit).map(|item| *item as usize).collect()
+        };
         if chosen.is_empty() && !items.is_empty() {
             return Ok(None);
         }

@@ -1,0 +1,69 @@
+//! The outcomes of a remote command or playbook, by host. A re-run on the failed hosts takes over those of the others.
+
+use std::sync::Arc;
+
+use model::execution::hosts::{Hosts, host_name};
+use model::execution::remote_work::PLAYBOOK_ACTION;
+use model::runner::{Capabilities, Place};
+use model::{Execution, Json, JsonMap};
+use serde_json::json;
+use store::StoreExt;
+
+use super::view;
+use crate::{DomainError, Result, Services};
+
+/// Member of a host's result that names the execution in which the host ran, if that is an earlier one.
+const RAN_IN: &str = "ran_in";
+
+#[derive(Debug, Default)]
+pub struct HostResults {
+    pub succeeded: JsonMap,
+    pub failed: Vec<String>,
+}
+
+impl HostResults {
+    /// Returns none for other actions, and if no host was reached. Secrets are masked.
+    pub async fn read(services: &Services, execution: &Execution) -> Result<Self> {
+        let (mut results, is_playbook) = (Self::default(), execution.action == PLAYBOOK_ACTION);
+        if !is_playbook && Capabilities::of_runner(&execution.runner_type).place != Place::Ssh {
+            return Ok(results);
+        }
+        let result = view::shown_result(services, execution, false).await?;
+        let hosts = if is_playbook { result.get("hosts") } else { Some(result) };
+        for (host, mut result) in hosts.and_then(Json::into_fields).unwrap_or_default() {
+            match result.get("succeeded").map(|flag| flag.is_truthy()) {
+                Some(true) => {
+                    if result.get(RAN_IN).is_none() {
+                        result.insert(RAN_IN, json!(execution.id));
+                    }
+                    results.succeeded.insert(host, result);
+                }
+                Some(false) => results.failed.push(host),
+                None => {}
+            }
+        }
+        Ok(results)
+    }
+
+    /// Returns those of the execution that a re-run on the failed hosts completes, and none for other work.
+    pub async fn before(services: &Services, rerun: &Execution) -> Result<Self> {
+        let Some(id) = rerun.completes().filter(|_| !rerun.action_is_workflow) else { return Ok(Self::default()) };
+        let gone =
+            || DomainError::Invalid(format!("Execution {id} has been deleted, so its failed hosts aren't known."));
+        let earlier = Box::pin(services.store.read::<Execution>(id)).await?.map(Box::new).ok_or_else(gone)?;
+        Box::pin(Self::read(services, &earlier)).await
+    }
+
+    /// Removes the hosts that have succeeded, and adds those that have failed.
+    pub fn narrow(&self, hosts: &mut Option<Arc<Hosts>>) {
+        if self.succeeded.is_empty() {
+            return;
+        }
+        let (hosts, done) = (
+            Arc::make_mut(hosts.get_or_insert_default()),
+            std::collections::BTreeSet::from_iter(self.succeeded.keys().filter_map(|key| host_name(key))),
+        );
+        hosts.retain(|name| !done.contains(name));
+        hosts.add(self.failed.iter().filter_map(|key| host_name(key)));
+    }
+}
