@@ -26,7 +26,7 @@ async fn share(context: &Context) -> Result<()> {
         Some(user) => context.client.call(ShareAction { action }.body(&NewShare { user })).await?,
         None => context.client.call(GetActionShares { action }).await?,
     };
-    context.show(&json!(shares), &["users", "roles", "team"], true);
+    context.show(&json!(shares), &["users", "roles", "team", "other_teams", "may_run"], true);
     shares.warnings.iter().for_each(|warning| print_warning(warning));
     crate::rbac::offer(context, context.matches.one("user").unwrap_or("every user")).await
 }

@@ -27,6 +27,12 @@ pub struct ActionShares {
     pub roles: Vec<String>,
     /// The team that owns it.
     pub team: Option<String>,
+    /// Other teams that use it, or to which it is offered.
+    #[serde(default)]
+    pub other_teams: Vec<String>,
+    /// The known users whose request would start now, by whatever right. Empty without RBAC.
+    #[serde(default)]
+    pub may_run: Vec<String>,
     /// Reasons why a share may give more or less than expected.
     pub warnings: Vec<String>,
 }

@@ -65,6 +65,9 @@ pub struct PermissionDecision {
     pub allowed: bool,
     /// Null if no role gives the permission.
     pub reason: Option<PermissionReason>,
+    /// Says why the user is refused despite a role.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<String>,
 }
 
 /// The content of the caller's start page.

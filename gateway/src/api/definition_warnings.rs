@@ -52,3 +52,9 @@ pub(super) fn with_lines<T>(
     // Unlike serde's JSON, Python's has only ASCII.
     response.header(HeaderName::from_static(WARNINGS_HEADER), &dumps(&lines.into()))
 }
+
+/// Names the saved actions that the caller's rights keep from running.
+pub(super) async fn of_author(ctx: &RequestContext, actions: store::Query) -> Vec<String> {
+    // The request has taken effect, and must not fail for a warning.
+    Box::pin(content::lint::author_warnings(ctx.services(), &ctx.identity.user, actions)).await.unwrap_or_default()
+}

@@ -60,6 +60,7 @@ impl Handler for DeleteRoleAssignment {
                 return Err(conflict("No administrator would be left. Make another user an administrator first."));
             }
         }
+        super::shares::keep_limits_of_rules(&ctx, user).await?;
         batch.delete::<RoleAssignment>(*id, None);
         commit(&ctx, batch).await?;
         ctx.gateway.publish_change::<RoleAssignment>(*id);

@@ -1,5 +1,6 @@
 //! Parameters, tokens and samples give no user more rights.
 
+mod answers;
 mod defaults;
 mod every_parameter;
 mod failed_hosts;

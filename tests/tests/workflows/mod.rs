@@ -1,7 +1,7 @@
 //! Workflows on a real node: the examples, and requests to pause, cancel and re-run them.
 
 mod approvals;
-mod bed;
+pub mod bed;
 mod choices;
 mod cleanup;
 mod control;

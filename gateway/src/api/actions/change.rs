@@ -19,7 +19,7 @@ use store::Batch;
 
 use super::ownership::Ownership;
 use super::references::{self, FormerName};
-use crate::api::definition_warnings::{findings, with_findings};
+use crate::api::definition_warnings::{findings, of_author, with_findings};
 use crate::api::packs::changes::{self, FileChange};
 use crate::api::packs::files;
 use crate::api::{pools, refuse_duplicate, refuse_system_pack};
@@ -118,13 +118,14 @@ pub(super) async fn create(ctx: &RequestContext, action: &Action, files: &[FileC
     refuse_duplicate::<Action>(ctx, action.id, &action.reference, &action.uid).await?;
     require_files(ctx, action, files).await?;
     SavedContent::from_action(action).record_author(ctx.services(), &ctx.identity.user).await?;
-    let warnings = references::inherited(ctx, action).await?;
+    let mut warnings = references::inherited(ctx, action).await?;
     let mut batch = Batch::new();
     batch.insert(action);
     changes::commit(ctx, &action.pack, files, batch).await?;
     ctx.publish_change::<Action>(action.id);
     announce_files(ctx, action, files).await?;
     tracing::info!(action = action.reference, user = ctx.identity.user, "action created");
+    warnings.extend(of_author(ctx, store::Query::eq("ref", action.reference.as_str())).await);
     Ok(warnings)
 }
 
@@ -163,6 +164,7 @@ pub(super) async fn replace(
     }
     announce_files(ctx, &action, files).await?;
     tracing::info!(action = action.reference, user = ctx.identity.user, "action changed");
+    warnings.extend(of_author(ctx, store::Query::eq("ref", action.reference.as_str())).await);
     Ok((action, warnings))
 }
 

@@ -34,9 +34,20 @@ impl Handler for PreviewScriptAction {
         ctx.require(if can_modify { Permission::ActionModify } else { Permission::ActionCreate }, target(&body))?;
         // Editing an action needs previews too.
         ctx.note_permitted(Permission::ActionCreate);
+        let (pack, name) = (body.pack.clone(), body.name.clone());
         let preview = match generate(&ctx, body).await? {
             Ok((mut made, schema)) => {
                 made.check_syntax().await;
+                let metadata = pycompat::yaml::load(&made.metadata.content).map_err(ApiError::bad_request)?;
+                let lost = content::lint::secret_warning(
+                    ctx.services(),
+                    &ctx.identity.user,
+                    &pack,
+                    &name,
+                    &metadata["parameters"],
+                )
+                .await?;
+                made.warnings.extend(lost.map(|message| ScriptProblem { field: "pack".to_owned(), message }));
                 let files = [made.metadata, made.script].into_iter().chain(schema).collect();
                 ScriptPreview { files, errors: Vec::new(), warnings: made.warnings }
             }

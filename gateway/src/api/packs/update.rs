@@ -16,6 +16,7 @@ use store::Batch;
 
 use super::changes::{self, FileChange};
 use super::{authors, files};
+use crate::api::definition_warnings::of_author;
 use crate::api::refuse_system_pack;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, etag};
 
@@ -54,6 +55,7 @@ impl Handler for UpdatePackFiles {
             ctx.audit.set_version(&pack.version);
         }
         warnings.extend(counts.warnings);
+        warnings.extend(of_author(&ctx, store::Query::eq("pack", name)).await);
         let paths = changes.iter().map(|change| change.path.clone()).collect();
         warnings.extend(content::lint::edit_warnings(ctx.services(), name, paths).await);
         let version = format!("\"{}\"", files::version(&ctx, name).await?);

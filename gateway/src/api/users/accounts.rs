@@ -167,6 +167,7 @@ impl Handler for RemoveUser {
         for id in store.ids(ApiKey::COLLECTION, &Find::eq("user", name)).await? {
             batch.delete::<ApiKey>(id, None);
         }
+        crate::api::shares::keep_limits_of_rules(&ctx, name).await?;
         for id in store.ids(RoleAssignment::COLLECTION, &Find::eq("user", name)).await? {
             batch.delete::<RoleAssignment>(id, None);
         }

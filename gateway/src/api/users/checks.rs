@@ -6,6 +6,7 @@ use api::users::{
 use auth::rbac::{find_reason, roles_of};
 use auth::{Permission, ResourceKind, Target};
 use domain::executions::Change;
+use domain::executions::start::{blocked_users, trial};
 use model::{AuditEvent, Execution};
 
 use crate::api::executions::status::control_request;
@@ -86,14 +87,25 @@ impl Handler for CheckUserPermissions {
         let checks = parse_checks(Self::body(&ctx)?)?;
         let roles = roles_of(ctx.services().store.as_ref(), &self.name).await?;
         let is_enabled = ctx.gateway.options.auth.access.enabled();
-        let answer = |Check { permission, uid }: &Check| {
+        let block = blocked_users::refusal_of(ctx.services(), &self.name).await?.map(|reason| reason.to_string());
+        let mut decisions = Vec::new();
+        for Check { permission, uid } in &checks {
             // Only teams have global permissions on resources.
             let is_on_resource =
                 !permission.is_global() || permission.is_per_pack() || permission.kind() == ResourceKind::Inquiry;
             let target = uid.as_deref().filter(|_| is_on_resource).map(target);
             let reason = find_reason(&roles, *permission, target.as_ref());
-            PermissionDecision { allowed: !is_enabled || reason.is_some(), reason }
-        };
-        Response::json(&checks.iter().map(answer).collect())
+            let is_granted = !is_enabled || reason.is_some();
+            let mut refusal = block.clone().filter(|_| is_granted);
+            if is_granted
+                && *permission == Permission::ActionExecute
+                && let Some(name) = uid.as_deref().and_then(|uid| uid.strip_prefix("action:"))
+                && let Some(action) = ctx.services().catalog.action(&name.replacen(':', ".", 1)).await?
+            {
+                refusal = trial::refusal_of_request(ctx.services(), &self.name, &action).await?;
+            }
+            decisions.push(PermissionDecision { allowed: is_granted && refusal.is_none(), reason, refusal });
+        }
+        Response::json(&decisions)
     }
 }

@@ -22,6 +22,8 @@ pub(super) async fn settle<T>(response: Response<T>, services: &Services, name: 
     let ended = Box::pin(blocked_users::end_requests(services, name)).await?;
     let mut lines = key_warnings(services, name).await?;
     lines.extend(approval_warnings(services, name).await?);
+    services.rbac.refresh();
+    lines.extend(Box::pin(content::lint::author_warnings(services, name, Find::all())).await?);
     lines.extend(rule_warnings(services, name).await?);
     let unfinished = Status::ALL.into_iter().filter(|status| !status.is_completed());
     let unfinished = Condition::In("status", unfinished.map(|status| status.as_str().into()).collect());
@@ -58,7 +60,7 @@ async fn rule_warnings(services: &Services, name: &str) -> Result<Vec<String>> {
     let mut lines = Vec::new();
     for (is_owner, file, rule) in summaries(services, Find::eq("enabled", true), summarize).await? {
         if is_owner {
-            lines.push(format!("The rule {rule} is still enabled, and depends on the roles of {name}."));
+            lines.push(format!("The rule {rule} of {name} keeps running until you disable it. Only the keys and pools that it uses depend on that user's roles."));
         } else if file.author(services).await? == Some(OwnedPrincipal::parse(name)) {
             lines.push(format!("The rule {rule}, which {name} saved in its pack, keeps running until you disable it."));
         }

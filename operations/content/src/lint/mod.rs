@@ -7,6 +7,7 @@
 mod access;
 mod actions;
 mod aliases;
+mod authors;
 mod callers;
 mod calls;
 mod choices;
@@ -44,6 +45,7 @@ use model::schema::ChoiceSource;
 use model::{PackBehavior, Teams, Timestamp};
 
 use self::access::Reader;
+pub use self::authors::{author_warnings, secret_warning};
 pub use self::callers::caller_warnings;
 pub(crate) use self::criteria::SEARCH_CONDITIONS;
 use self::findings::{Findings, Place};

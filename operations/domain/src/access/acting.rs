@@ -8,6 +8,9 @@ use serde_json::Value;
 
 use crate::{DomainError, Result, Services};
 
+/// Member of a rule's context which says that its owner had only a share of the action.
+pub const BY_SHARE: &str = "by_share";
+
 /// Returns the team that has a pack.
 pub async fn principal_of_pack(services: &Services, pack: &str) -> Result<Option<OwnedPrincipal>> {
     Ok(services.rbac.teams().await?.of_pack(pack).map(|team| team.principal().into()))

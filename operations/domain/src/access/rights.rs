@@ -116,7 +116,7 @@ impl Rbac {
     }
 
     /// Makes the next decisions read the store.
-    pub(crate) fn refresh(&self) {
+    pub fn refresh(&self) {
         if let Self::On(rights) = self {
             rights.refresh();
         }

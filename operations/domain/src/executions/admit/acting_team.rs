@@ -47,7 +47,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
         let (principal, action) = (writer.as_principal(), request.action.clone());
         let is_restricted = match team {
             Some(team) => principal != team.principal() && !rights.can_modify(principal, &action).await?,
-            None => rights.origin(principal, &action).await? == Some(GrantOrigin::Share),
+            None => rights.origin(principal, &action).await?.or(request.former_grant) == Some(GrantOrigin::Share),
         };
         if let Some(parameter) = reserved_parameter(plan, &request.parameters, &request.unchanged).map(str::to_owned) {
             // The runners of approvals, inquiries and waits run no code, and their parameters are the action's input.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::access::rbac::GrantOrigin;
 use model::execution::UntrustedText;
 use model::execution::context::{Field, ResourceLink};
 use model::{
@@ -13,7 +14,7 @@ use store::limits::MAX_DOCUMENT_BYTES;
 
 use super::pool::PoolRequest;
 use super::{ExecutionRequest, Origin, ParameterSource, Work};
-use crate::access::acting::{owner, principal_of_pack};
+use crate::access::acting::{BY_SHARE, owner, principal_of_pack};
 use crate::access::rights::require_execute;
 use crate::access::token_permissions::PERMISSIONS;
 use crate::{Result, Services};
@@ -44,6 +45,7 @@ impl RuleFiring {
         };
         let request = ExecutionRequest {
             origin: Origin::Rule,
+            former_grant: rule.context.contains_key(BY_SHARE).then_some(GrantOrigin::Share),
             started_by: instance.started_by.clone(),
             source: ParameterSource::Authors(owner(services, rule).map(OwnedPrincipal::from).into_iter().collect()),
             action: rule.action.reference.clone(),

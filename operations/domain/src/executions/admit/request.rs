@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use model::access::rbac::GrantOrigin;
 use model::execution::restricted::RestrictedInput;
 use model::execution::{Continuation, KeyLink, Purpose, TemplateFragment, UntrustedText};
 use model::{
@@ -90,6 +91,8 @@ pub(crate) struct ExecutionRequest {
     pub untrusted: UntrustedText,
     pub restricted: Option<Box<RestrictedInput>>,
     pub started_by: Option<String>,
+    /// For a rule: its owner's former right to the action, whose limits outlast it.
+    pub former_grant: Option<GrantOrigin>,
     /// The authors' templates in the untrusted parameters.
     pub fragments: Vec<TemplateFragment>,
     /// Snapshots that `cause` refers to.

@@ -2,6 +2,7 @@
 
 pub mod affected;
 pub mod blocked_users;
+pub mod trial;
 
 use bus::Queue;
 use futures::future::BoxFuture;
