@@ -1,6 +1,7 @@
 //! Live output of a running action. A task sends it to the store and the stream in batches. The action waits only if
 //! much of its output has not been stored yet.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -26,8 +27,10 @@ const MAX_PENDING_BYTES: u64 = 512 * 1024;
 /// Maximum number of pieces that are stored together.
 const MAX_BATCH_PIECES: usize = 64;
 
-/// Maximum bytes of one execution that are streamed. Further output is only in the result.
+/// Maximum bytes of one execution that are streamed. Of further output, only the end is.
 pub const STREAM_LIMIT: u64 = 8 * 1024 * 1024;
+
+const MAX_TAIL_BYTES: usize = 128 << 10;
 
 /// Timeout for storing the remaining output at the end.
 const FINAL_FLUSH_TIMEOUT: Duration = Duration::from_secs(10);
@@ -52,6 +55,8 @@ type WaitingWriter = (OutputWriter, mpsc::Receiver<()>, watch::Sender<u64>);
 #[derive(Debug, Default)]
 struct Pending {
     pieces: Vec<(OutputType, Vec<u8>)>,
+    /// The end of stdout and of stderr beyond the limit.
+    tails: [VecDeque<u8>; 2],
     /// Number of all bytes so far.
     streamed: u64,
     /// Number of bytes that the task has taken.
@@ -122,6 +127,7 @@ impl LiveOutput {
 
     /// Stores the remaining output, or gives up with a warning after a timeout. Output that follows is discarded.
     pub async fn finish(&mut self) {
+        self.pending.lock().add_tails();
         self.wake = None;
         if self.pending.lock().streamed == 0 {
             return;
@@ -135,19 +141,31 @@ impl LiveOutput {
 impl Pending {
     fn push(&mut self, kind: OutputType, bytes: &[u8]) {
         if self.streamed > STREAM_LIMIT {
+            let tail = &mut self.tails[usize::from(kind == OutputType::Stderr)];
+            tail.extend(bytes);
+            tail.drain(..tail.len().saturating_sub(MAX_TAIL_BYTES));
             return;
         }
         self.streamed += bytes.len() as u64;
-        let end;
-        let bytes = if self.streamed > STREAM_LIMIT {
-            end = format!("\n[the stream ends here: its limit is {STREAM_LIMIT} bytes]\n");
-            end.as_bytes()
-        } else {
-            bytes
-        };
+
         match self.pieces.last_mut() {
             Some((last, piece)) if *last == kind && piece.len() < PIECE_BYTES => piece.extend_from_slice(bytes),
             _ => self.pieces.push((kind, bytes.to_vec())),
+        }
+    }
+
+    fn add_tails(&mut self) {
+        for (kind, tail) in [OutputType::Stdout, OutputType::Stderr].into_iter().zip(std::mem::take(&mut self.tails)) {
+            // The rest of a line could be the rest of a secret.
+            let is_cut = tail.len() == MAX_TAIL_BYTES;
+            let tail = Vec::from_iter(tail.into_iter().skip_while(|byte| is_cut && *byte != b'\n'));
+            if is_cut {
+                self.pieces.push((
+                    kind,
+                    format!("\n[lines are left out here: the limit of the log is {STREAM_LIMIT} bytes]").into(),
+                ));
+            }
+            self.pieces.extend(tail.chunks(PIECE_BYTES).map(|piece| (kind, piece.to_vec())));
         }
     }
 

@@ -1,7 +1,13 @@
-//! Captured output: the first bytes of a stream up to a limit, and the total size.
+//! Captured output: the first bytes of a stream up to a limit, its last lines, and the total size.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// Size of the end of a stream that is kept beyond the limit.
+const MAX_TAIL_BYTES: usize = 64 << 10;
+/// Size of a control character in JSON.
+const ESCAPED_BYTES: usize = 6;
 
 /// Number of bytes that may be kept of a stream.
 #[derive(Debug, Clone)]
@@ -44,9 +50,11 @@ impl CaptureBudget {
     }
 }
 
-/// Keeps the beginning of a stream.
+/// Keeps the beginning and the end of a stream.
 pub struct Capture {
     head: Vec<u8>,
+    tail: VecDeque<u8>,
+    max_tail: usize,
     room: CaptureBudget,
     total: u64,
 }
@@ -57,22 +65,43 @@ impl Capture {
     }
 
     pub const fn with_budget(room: CaptureBudget) -> Self {
-        Self { head: Vec::new(), room, total: 0 }
+        let max_tail = if room.own / 8 < MAX_TAIL_BYTES { room.own / 8 } else { MAX_TAIL_BYTES };
+        Self { head: Vec::new(), tail: VecDeque::new(), max_tail, room, total: 0 }
     }
 
     pub fn push(&mut self, bytes: &[u8]) {
         self.total += bytes.len() as u64;
         let kept = self.room.take(bytes.len());
         self.head.extend_from_slice(&bytes[..kept]);
+        self.tail.extend(&bytes[kept.max(bytes.len().saturating_sub(self.max_tail))..]);
+        self.tail.drain(..self.tail.len().saturating_sub(self.max_tail));
     }
 
     pub const fn is_truncated(&self) -> bool {
         self.total > self.head.len() as u64
     }
 
+    /// Shortens output that would be several times the limit as JSON, and so too large for a result.
+    fn cut_binary(&mut self) {
+        let limit = self.room.limit;
+        let escaped = || self.head.iter().filter(|byte| **byte < b' ' && !byte.is_ascii_whitespace()).count();
+        if self.head.len() > limit / 2 && self.head.len() + escaped() * (ESCAPED_BYTES - 1) > limit.saturating_mul(4) {
+            let rest = self.head.split_off(limit / ESCAPED_BYTES);
+            rest.into_iter().rev().take(self.max_tail - self.tail.len()).for_each(|byte| self.tail.push_front(byte));
+        }
+    }
+
     /// Returns the text, with U+FFFD for invalid UTF-8. If bytes were dropped, a note at the end names the limit.
-    pub fn into_text(self) -> String {
+    pub fn into_text(mut self) -> String {
+        self.cut_binary();
+        let mut tail = Vec::from(std::mem::take(&mut self.tail));
+        if self.total > (self.head.len() + tail.len()) as u64 {
+            // The rest of a line could be the rest of a secret.
+            let start = tail.iter().position(|byte| *byte == b'\n').unwrap_or(tail.len());
+            tail.splice(..start, if start < tail.len() { "\n[...]" } else { "" }.bytes());
+        }
         let truncated = self.is_truncated();
+        self.head.extend(tail);
         let mut text = match String::from_utf8(self.head) {
             Ok(text) => text,
             Err(error) => String::from_utf8_lossy(error.as_bytes()).into_owned(),
