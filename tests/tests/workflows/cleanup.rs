@@ -132,7 +132,7 @@ async fn alert_names_the_stopped_cleanup_of_a_large_failure() -> Result<()> {
     let force = json!({"status": "canceled", "force": true});
     bed.api.call(Method::PUT, &format!("/v1/executions/{id}"), Some(&force)).await?;
     let cause = cause_of(&bed, &id).await;
-    assert_eq!(cause, "Execution failed. See result for details. (on_failure: The tasks of on_failure were canceled.)");
+    assert_eq!(cause, "0".repeat(247) + " (on_failure: The tasks of on_failure were canceled.)");
     Ok(())
 }
 

@@ -315,3 +315,7 @@ export function getFilterValues(
 ): Promise<api.ExecutionFilterValues> {
   return request("GET /api/v1/executions/views/filters", { query: { types }, signal });
 }
+
+export function getFailure(id: string, signal: AbortSignal): Promise<api.FailureSummary> {
+return request("GET /api/v1/executions/{id}/failure", { path: { id }, signal });
+}

@@ -20,7 +20,7 @@ import { PendingInquiries } from "./PendingInquiries.tsx";
 import { executionQuery, findLastSuccess } from "./queries.ts";
 import { RerunFrom } from "./RerunFrom.tsx";
 import { useItems } from "./timeline/useItems.ts";
-import { useFault } from "./useFault.ts";
+import { useFailure, useFault } from "./useFault.ts";
 import { isCoreWait, WaitNotice } from "./WaitNotice.tsx";
 
 interface Props {
@@ -50,6 +50,7 @@ export function Cause(props: Props): ReactNode {
 
 function Failed({ raw, row, path }: Props): ReactNode {
   const { task, outcome, summary, detail } = useFault(path.at(-1) ?? row);
+const hosts = useFailure(row, true)?.hosts.map(host => host.name) ?? [];
   return (
     <section className="cause" data-group="failed" aria-label="Cause">
       <h2>
@@ -60,6 +61,7 @@ function Failed({ raw, row, path }: Props): ReactNode {
       </h2>
       {summary && <p className="cause-text">{summary}</p>}
       {detail && <pre>{detail}</pre>}
+{hosts.length > 1 && <p>{hosts.length} hosts failed: {hosts.join(", ")}</p>}
       <div className="cause-end">
         <RerunFrom raw={raw} path={path} isMain />
         <SinceSuccess raw={raw} row={row} />

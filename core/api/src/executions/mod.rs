@@ -45,6 +45,7 @@ endpoints! {
         => Value;
     ListExecutionChildren { id }: Api GET "/executions/{id}/children", query: ChildrenQuery => Vec<Execution>;
     GetExecutionDefinition { id }: Api GET "/executions/{id}/definition" => ExecutionDefinition;
+    GetExecutionFailure { id }: Api GET "/executions/{id}/failure" => model::execution::failure::FailureSummary;
     GetExecutionOutput { id }: Api GET "/executions/{id}/output", query: OutputQuery => Text;
     GetExecutionOutputLines { id }: Api GET "/executions/{id}/output/lines", query: OutputLinesQuery => OutputLines;
     /// The body is the result as JSON, compressed if the query asks for that.

@@ -8,6 +8,7 @@ pub mod context;
 mod continuation;
 mod control;
 pub mod coverage;
+pub mod failure;
 pub mod file;
 pub mod hosts;
 pub mod idempotency;
@@ -86,6 +87,8 @@ pub struct Execution {
     /// Set for tasks. Releases before 0.5.0 don't store it.
     pub purpose: Option<Purpose>,
     pub result: Option<ResultValue>,
+    /// Set with the result of an attempt that has failed.
+    pub failure: Option<Arc<failure::FailureSummary>>,
     /// Size of the serialised result in bytes.
     #[serde(default, skip_serializing_if = "is_default")]
     pub result_size: u64,

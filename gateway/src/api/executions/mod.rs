@@ -7,6 +7,7 @@ mod children;
 mod conditions;
 mod definition;
 mod exclusions;
+mod failure;
 mod field_filter;
 mod filter_values;
 mod histogram;
@@ -60,6 +61,7 @@ pub fn routes() -> Vec<Route> {
         endpoints::GetExecutionWait,
         endpoints::RerunExecution,
         endpoints::PreviewRerun,
+        endpoints::GetExecutionFailure,
         endpoints::OverrideExecutionWindow,
     ]
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use api::executions::{Execution as ShownExecution, ExecutionEntry, ExecutionParameters, ExecutionRow, ExecutionTask};
+use domain::executions::show::abridged::without_escapes;
 use domain::executions::show::fault;
 use domain::executions::show::view::{self, ViewOptions};
 use domain::executions::wait::approval;
@@ -63,7 +64,17 @@ fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {
             .result
             .as_ref()
             .and_then(|result| fault::line(&result.value()))
-            .map(|line| cut(&line, MAX_LINE_CHARS)),
+            .or_else(|| {
+                Some(
+                    execution
+                        .failure
+                        .as_ref()
+                        .filter(|_| shown.result.is_none() && execution.result_size > 0)?
+                        .cause
+                        .clone(),
+                )
+            })
+            .map(|line| cut(&without_escapes(&line), MAX_LINE_CHARS)),
         start_timestamp: execution.start_timestamp,
         end_timestamp: execution.end_timestamp,
         user: execution.user().unwrap_or_default().to_owned(),

@@ -1,6 +1,7 @@
 //! The wording of messages about jobs. All of it is plain text, which the senders escape.
 
 use model::Timestamp;
+use model::execution::failure::{FailedHost, FailureSummary};
 use model::outbox::{Fact, Notification, NotificationKind};
 use model::route::incident::{Alert, Incident, Problem};
 
@@ -65,4 +66,24 @@ pub(crate) fn facts(all: impl IntoIterator<Item = (&'static str, Option<String>)
 
 pub(crate) fn time(at: Timestamp) -> String {
     at.to_datetime().format("%Y-%m-%d %H:%M:%S UTC").to_string()
+}
+
+/// Returns the cause of a failure, followed by the hosts and the streams that say more.
+pub(crate) fn failure_text(cause: &str, summary: &FailureSummary) -> String {
+    let mut paragraphs = vec![cause.to_owned()];
+    if summary.hosts.len() > 1 || summary.hosts.iter().any(|host| !cause.contains(&host.name)) {
+        let line = |host: &FailedHost| {
+            host.cause.as_ref().map_or_else(|| host.name.clone(), |cause| format!("{}: {cause}", host.name))
+        };
+        paragraphs.push(format!(
+            "Failed hosts ({}):\n{}",
+            summary.hosts.len(),
+            Vec::from_iter(summary.hosts.iter().map(line)).join("\n")
+        ));
+    }
+    let streams = [("stderr", &summary.stderr), ("stdout", &summary.stdout)]
+        .into_iter()
+        .filter(|(_, lines)| !cause.contains(*lines));
+    paragraphs.extend(streams.map(|(name, lines)| format!("Last lines of {name}:\n{lines}")));
+    paragraphs.join("\n\n")
 }

@@ -10,10 +10,10 @@ use serde::Deserialize;
 use store::{Condition, Order, Query, StoreExt};
 
 use crate::executions::show::failure::Failure;
-use crate::executions::show::output_tail::OutputTail;
+use crate::executions::show::summary;
 use crate::executions::wait::approval;
 use crate::routes::audience::{Job, Subject, jobs_of_run};
-use crate::routes::messages::{ProblemReport, facts, time};
+use crate::routes::messages::{ProblemReport, facts, failure_text, time};
 use crate::routes::{approvals, incidents, redundancy};
 use crate::triggers::ownership::INQUIRY_TRIGGER;
 use crate::triggers::{
@@ -56,15 +56,15 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
     if let Some(approval) = rejected_approval(services, &run, &cause).await? {
         return approvals::on_rejection(services, &jobs, &run, approval, &cause).await;
     }
-    let tail = OutputTail::read(services, &run).await?;
-    let cause = tail.append_to(&cause);
+    let tail = summary::read(services, &run).await?;
+    let cause = failure_text(&cause, &tail);
     let report = ProblemReport {
         problem: Problem::Failed,
         started_at: run.start_timestamp,
         at,
         cause,
         facts: facts([
-            ("Task", tail.nested_task.or(task)),
+            ("Task", if tail.tasks.len() > 1 { Some(tail.tasks.join(".")) } else { task }),
             ("Status", Some(run.status.as_str().to_owned())),
             ("Exit code", tail.exit_code.map(|code| code.to_string())),
             ("Started by", run.user().filter(|_| run.cause.is_none()).map(str::to_owned)),

@@ -5,6 +5,7 @@ pub mod pagerduty;
 pub mod slack;
 pub mod teams;
 
+use domain::executions::show::abridged::without_escapes;
 use model::outbox::{Fact, Notification};
 
 const MAX_SUBJECT_BYTES: usize = 800;
@@ -12,9 +13,9 @@ const MAX_FACT_BYTES: usize = 1_000;
 const ELLIPSIS: &str = "…";
 const LINK_LABEL: &str = "Open in Squall";
 
-/// Returns at most `max_bytes` of a text, without control characters other than line feeds and tabs.
+/// Returns at most `max_bytes` of a text, without colors or control characters other than line feeds and tabs.
 pub fn shorten(text: &str, max_bytes: usize) -> String {
-    let mut text = text.replace(|c: char| c.is_control() && c != '\n' && c != '\t', "");
+    let mut text = without_escapes(text).replace(|c: char| c.is_control() && c != '\n' && c != '\t', "");
     if text.len() > max_bytes {
         text.truncate(text.floor_char_boundary(max_bytes.saturating_sub(ELLIPSIS.len())));
         text.push_str(ELLIPSIS);

@@ -284,6 +284,7 @@ fn build(
         untrusted: request.untrusted,
         restricted: request.restricted,
         result: None,
+        failure: None,
         result_size: 0,
         context: request.context,
         cause: request.cause,

@@ -37,6 +37,7 @@ impl StoredResult {
     pub fn assign_to(&self, execution: &mut Execution) {
         execution.result.clone_from(&self.value);
         execution.result_size = self.size;
+        execution.failure = None;
     }
 
     /// Deletes the blob unless the execution refers to it, or its attempt may still end with it. `finished` is the outcome

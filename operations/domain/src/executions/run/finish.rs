@@ -1,16 +1,21 @@
 //! Storing the outcome of an attempt.
 
+use std::sync::Arc;
+
+use model::execution::failure::FailureSummary;
 use model::execution::remote_work::hosts_in;
 use model::{Execution, Json, Object, ResultValue, Status, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 
 use super::remote_work;
 use crate::executions::StoredExecution;
+use crate::executions::record::large;
 use crate::executions::record::results::{StoredResult, store_result};
 use crate::executions::record::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
 use crate::executions::record::update::{advance, require_attempt, update_known};
 use crate::executions::report::completion_triggers::reports_failure;
 use crate::executions::report::follow_up::needs_post_run;
+use crate::executions::show::summary;
 use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};
 
@@ -45,6 +50,11 @@ pub async fn finish_masking(
     let is_stopped = outcome.status == Status::Canceled && !claimed.action_is_workflow;
     let has_note =
         is_stopped && Box::pin(remote_work::add_cancellation(services, claimed, &mut result, &unconfirmed)).await?;
+    let failure = if outcome.status.is_failed() {
+        Box::pin(summarize(services, claimed, outcome.status, result.clone(), &found)).await?
+    } else {
+        None
+    };
     let (status, result) = store_outcome(services, claimed, outcome.status, result).await?;
     // A result that is too large leaves only the note.
     let has_note = has_note && status == Status::Canceled;
@@ -63,6 +73,7 @@ pub async fn finish_masking(
             execution.result_size = kept.to_string().len() as u64;
             remote_work::name_hosts(execution);
         }
+        execution.failure = failure.clone().filter(|_| !canceled);
         execution.context.extend(outcome.context.clone());
         if let Err(error) = add_texts(services, execution, &found) {
             tracing::warn!(%error, "the result's secrets can't be stored");
@@ -73,6 +84,22 @@ pub async fn finish_masking(
     let finished = finished.await;
     result.delete_if_orphaned(services, claimed, &finished).await;
     finished
+}
+
+/// Masks all secrets that are known by now, because a summary may have only a part of one.
+async fn summarize(
+    services: &Services,
+    claimed: &Execution,
+    status: Status,
+    result: Json,
+    found: &SecretTexts,
+) -> Result<Option<Arc<FailureSummary>>> {
+    let Some(current) = large::read(services, claimed.id).await? else { return Ok(None) };
+    let mut current = Box::new(current.doc.clone());
+    if add_texts(services, &mut current, found).is_err() {
+        return Ok(None);
+    }
+    Ok(Some(Arc::new(summary::of_result(services, &current, status, result).await?)))
 }
 
 /// Size up to which a result is searched for a single secret, usually the token, without another thread.

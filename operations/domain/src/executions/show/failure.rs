@@ -2,7 +2,7 @@
 //! had failed before, or its cleanup has. Each workflow passes that on to the one above it.
 
 use model::execution::HiddenFailure;
-use model::{Execution, Json, ResultValue, Status};
+use model::{Execution, ResultValue, Status};
 use serde_json::{Value, json};
 
 use super::{fault, view};
@@ -11,8 +11,6 @@ use crate::{DomainError, Result, Services};
 
 pub const MAX_CAUSE_CHARS: usize = 500;
 const CLEANUP_SECTIONS: [&str; 2] = ["on_failure", "finally"];
-/// Of a larger result, only a few errors of a workflow are parsed, without the results of their tasks.
-pub(super) const MAX_PARSED_BYTES: u64 = 4 << 20;
 
 #[derive(Debug)]
 pub struct Failure {
@@ -27,26 +25,34 @@ pub struct Failure {
 impl Failure {
     /// Reads the failure of an execution that has completed without success.
     pub async fn read(services: &Services, execution: &Execution) -> Result<Self> {
-        let result = match execution.result_size {
-            0..=MAX_PARSED_BYTES => view::shown_result(services, execution, false).await?.into_value(),
-            _ if execution.is_orquesta() => {
-                let result = view::shown_result(services, execution, false).await?;
-                budget::uninterruptible(|| first_errors(&result))
-            }
-            _ => Value::Null,
-        };
-        let (mixed, errors): (Vec<&Value>, Vec<&Value>) = fault::lasting_errors(&result)
+        if execution.failure.is_some() {
+            let summary = super::summary::read(services, execution).await?;
+            return Ok(Self {
+                cause: summary.cause,
+                task: summary.tasks.into_iter().next().unwrap_or_default(),
+                is_cancellation: false,
+            });
+        }
+        Ok(Self::from_result(
+            execution,
+            execution.status,
+            &super::abridged::abridge(view::shown_result(services, execution, false).await?),
+        ))
+    }
+
+    pub(super) fn from_result(execution: &Execution, status: Status, result: &Value) -> Self {
+        let (mixed, errors): (Vec<&Value>, Vec<&Value>) = fault::lasting_errors(result)
             .filter(|_| execution.action_is_workflow)
             .partition(|error| error["data"][MIXED_SETTINGS].is_string());
         let mixed = mixed.first().and_then(|error| error["message"].as_str()).map(str::to_owned);
         // The error of a policy may be left from before a re-run.
         let is_cancellation =
-            execution.status == Status::Canceled && errors.iter().all(|error| error["data"]["policy"].is_string());
+            status == Status::Canceled && errors.iter().all(|error| error["data"]["policy"].is_string());
         if let Some(hidden) = execution.hidden_failure.as_deref().filter(|_| is_cancellation) {
             let cause = with_notes(&hidden.cause, mixed.filter(|note| *note != hidden.cause).as_slice());
-            return Ok(Self { cause, task: hidden.task.clone(), is_cancellation: false });
+            return Self { cause, task: hidden.task.clone(), is_cancellation: false };
         }
-        let cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
+        let cause = fault::line(result).unwrap_or_else(|| format!("Ended with the status {status}"));
         let mut later = Vec::from_iter(CLEANUP_SECTIONS.into_iter().filter_map(|section| {
             let first = errors.iter().position(|error| error["cleanup"] == section).filter(|first| *first > 0)?;
             Some(format!("{section}: {}", fault::line(&json!({"errors": [errors[first]]}))?))
@@ -54,7 +60,7 @@ impl Failure {
         let is_cancellation = is_cancellation && mixed.is_none();
         later.extend(mixed.filter(|note| *note != cause));
         let task = errors.first().and_then(|error| error["task_id"].as_str()).unwrap_or_default().to_owned();
-        Ok(Self { cause: with_notes(&cause, &later), task, is_cancellation })
+        Self { cause: with_notes(&cause, &later), task, is_cancellation }
     }
 }
 
@@ -62,22 +68,6 @@ impl Failure {
 fn with_notes(cause: &str, notes: &[String]) -> String {
     let width = if notes.is_empty() { MAX_CAUSE_CHARS } else { MAX_CAUSE_CHARS / (notes.len() + 1) - " ()".len() };
     notes.iter().fold(format!("{cause:.width$}"), |cause, note| format!("{cause} ({note:.width$})"))
-}
-
-/// Returns a result with only the first error of the main tasks, of each section of the cleanup, and of mixed settings.
-fn first_errors(result: &Json) -> Value {
-    let mut errors = result.get("errors").and_then(Json::into_items).unwrap_or_default();
-    errors.retain(|error| error.get("recovered").is_none());
-    let first = |section: Option<&str>| {
-        errors.iter().find(|error| error.get("cleanup").unwrap_or_default().into_value().as_str() == section)
-    };
-    let abridge = |error: &Json| {
-        let kept = ["message", "task_id", "data", "cleanup"].into_iter();
-        kept.filter_map(|name| Some((name, error.get(name)?.into_value()))).collect::<Value>()
-    };
-    let mixed = errors.iter().find(|error| error.get("data").is_some_and(|data| data.get(MIXED_SETTINGS).is_some()));
-    let kept = [None].into_iter().chain(CLEANUP_SECTIONS.map(Some)).filter_map(first).chain(mixed);
-    json!({"errors": Vec::from_iter(kept.map(abridge))})
 }
 
 /// Records the failure that a canceled task hides in its workflow's execution. Must precede the workflow's
