@@ -3,6 +3,7 @@
 use api::routes::{GetRoute, ListRoutes, Route, RouteTest, TestRoute};
 use auth::{Permission, Target};
 use model::Versioned;
+use model::route::RouteDestination;
 use model::schema::MASK;
 use store::Order;
 
@@ -61,23 +62,25 @@ impl Handler for TestRoute {
 }
 
 async fn show(ctx: &RequestContext, mut route: model::Route) -> Result<Route> {
-    let mut destination = route.chat.as_ref().map(|chat| format!("chat: {}", chat.channel)).unwrap_or_default();
-    if let Some(mail) = &mut route.mail {
-        mail.password = mail.password.as_ref().map(|_| MASK.to_owned());
-        destination = format!("mail: {}", mail.to.join(", "));
-    }
-    if let Some(webhook) = &mut route.webhook {
-        for value in webhook.headers.values_mut().chain(&mut webhook.routing_key) {
-            MASK.clone_into(value);
+    let destination = match &mut route.destination {
+        RouteDestination::Chat(chat) => format!("chat: {}", chat.channel),
+        RouteDestination::Mail(mail) => {
+            mail.password = mail.password.as_ref().map(|_| MASK.to_owned());
+            format!("mail: {}", mail.to.join(", "))
         }
-        // The path of a chat service's webhook is its token.
-        if let Some((scheme, rest)) = webhook.url.split_once("://")
-            && let Some((server, _)) = rest.split_once(['/', '?'])
-        {
-            webhook.url = format!("{scheme}://{server}/{MASK}");
+        RouteDestination::Webhook(webhook) => {
+            for value in webhook.headers.values_mut().chain(&mut webhook.routing_key) {
+                MASK.clone_into(value);
+            }
+            // The path of a chat service's webhook is its token.
+            if let Some((scheme, rest)) = webhook.url.split_once("://")
+                && let Some((server, _)) = rest.split_once(['/', '?'])
+            {
+                webhook.url = format!("{scheme}://{server}/{MASK}");
+            }
+            format!("{}: {}", webhook.format.as_str(), webhook.url)
         }
-        destination = format!("{}: {}", webhook.format.as_str(), webhook.url);
-    }
+    };
     let delivery = domain::outbox::status(ctx.services(), route.id).await?;
     Ok(Route { definition: route, destination, delivery })
 }

@@ -60,6 +60,7 @@ impl Reports {
             pack: rule.pack.clone(),
             action_ref: rule.action.reference.clone(),
             trigger_instance_id: event,
+            key: record.key.clone().filter(|key| !key.is_empty() && services.supports(Feature::KEYED_INCIDENTS)),
             execution_id: failed.map(|admitted| admitted.execution().id),
             cause: one_line(reason),
             web_url: rule_url(services, &rule),

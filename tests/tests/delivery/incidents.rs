@@ -107,8 +107,9 @@ async fn job_that_is_always_slow_has_one_incident() -> Result<()> {
     let before = schedule(&bed, "a success", |job| job["last_success"].is_string()).await;
     schedule(&bed, "another success", |job| job["last_success"] != before["last_success"]).await;
     smtp.wait_for("Still late").await;
+    smtp.wait_for("Succeeded late").await;
     let mut sent = subjects(&bed, &smtp, "ops.mail").await?;
-    sent.retain(|subject| subject != "Still late: ops.slow");
+    sent.retain(|subject| subject != "Still late: ops.slow" && subject != "Succeeded late: ops.slow");
     assert_eq!(sent, ["Late: ops.slow"]);
 
     rule["expect"]["success_within"] = "1h".into();

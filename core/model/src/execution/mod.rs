@@ -96,6 +96,8 @@ pub struct Execution {
     pub context: ExecutionContext,
     /// Shared by all revisions in memory, because it contains the whole event.
     pub cause: Option<Arc<TriggeredBy>>,
+    /// The key of the rule among whose runs it counts.
+    pub job_key: Option<String>,
     pub parent: Option<Id>,
     /// For a task: the ref of the outermost workflow.
     pub root_action: Option<String>,

@@ -30,6 +30,7 @@ pub struct MailDestination {
 pub struct WebhookDestination {
     pub url: Secret,
     pub format: WebhookFormat,
+    pub body: Option<serde_json::Value>,
     /// The integration key of a PagerDuty service.
     pub routing_key: Option<Secret>,
     pub headers: BTreeMap<String, Secret>,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::resource::{index, resource};
-use crate::{Id, Timestamp};
+use crate::{Id, OutboxMessage, Timestamp};
 
 /// Number of incidents within [`FLAPPING_INTERVAL`] from which a job counts as flapping.
 const MAX_INCIDENTS: u32 = 5;
@@ -32,7 +32,7 @@ pub enum Alert {
 }
 
 /// The latest incident of one job on one route.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Incident {
     pub id: Id,
     /// The worst problem that was reported; `None` once the job has recovered.
@@ -44,17 +44,69 @@ pub struct Incident {
     /// Number of incidents since `counted_since`.
     count: u32,
     counted_since: Timestamp,
+    /// For a key: the record of its whole rule.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rule: Option<Id>,
+    /// The success of a flapping job, which ends the incident unless a problem follows soon.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    succeeded_at: Option<Timestamp>,
+    /// The message that will report that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recovery: Option<Box<OutboxMessage>>,
+    /// Set if the last message said that a slow run has ended.
+    #[serde(default)]
+    pub is_late_success_reported: bool,
 }
 
 resource!(Incident: "incidents", |incident| {
-    "expires_at": Int = incident.at.saturating_add(RETENTION),
-}, [index(&["expires_at"])]);
+    "expires_at": Int = incident.at.saturating_add(incident.retention()),
+    "open_key_of": Text = incident.problem.and(incident.rule).map(|rule| rule.to_string()),
+    "recovers_at": Int = incident.recovers_at(),
+}, [index(&["expires_at"]), index(&["open_key_of"]).sparse(), index(&["recovers_at"]).sparse()]);
 
 impl Incident {
     /// Returns the record of a job that has had no problem.
     pub fn new(id: Id) -> Self {
         let never = Timestamp::default();
-        Self { id, problem: None, since: never, at: never, reported_at: never, count: 0, counted_since: never }
+        Self {
+            id,
+            problem: None,
+            since: never,
+            at: never,
+            reported_at: never,
+            count: 0,
+            counted_since: never,
+            rule: None,
+            succeeded_at: None,
+            recovery: None,
+            is_late_success_reported: false,
+        }
+    }
+
+    /// Returns the key that all messages about the incident have.
+    pub fn key(&self) -> String {
+        format!("{}-{}", self.id, self.since.as_micros())
+    }
+
+    /// Most keys never come back.
+    const fn retention(&self) -> Duration {
+        if self.rule.is_some() && self.problem.is_none() { FLAPPING_INTERVAL } else { RETENTION }
+    }
+
+    pub fn recovers_at(&self) -> Option<Timestamp> {
+        self.succeeded_at.map(|_| self.at.saturating_add(FLAPPING_INTERVAL))
+    }
+
+    /// Ends the incident of a flapping job that has had no problem since its success, and returns the message about it.
+    pub fn on_calm(&mut self, now: Timestamp) -> Option<Box<OutboxMessage>> {
+        self.recovers_at().filter(|at| *at <= now)?;
+        (self.at, self.problem) = (self.succeeded_at.take()?, None);
+        self.recovery.take()
+    }
+
+    /// Returns the time for the next message. The clocks of two nodes must not change the order of their messages.
+    pub fn message_time(&self, now: Timestamp) -> Timestamp {
+        now.max(self.reported_at.saturating_add(Duration::from_millis(1)))
     }
 
     pub const fn is_flapping(&self) -> bool {
@@ -70,6 +122,9 @@ impl Incident {
         now: Timestamp,
     ) -> Option<Alert> {
         let is_latest = at > self.at;
+        if self.succeeded_at.take_if(|success| *success < at).is_some() {
+            self.recovery = None;
+        }
         self.at = self.at.max(at);
         let alert = match self.problem {
             None if is_latest => {
@@ -84,6 +139,7 @@ impl Incident {
             _ => return None,
         };
         (self.problem, self.reported_at) = (self.problem.max(Some(problem)), now);
+        self.is_late_success_reported = false;
         Some(alert)
     }
 
@@ -92,7 +148,9 @@ impl Incident {
         let calm = if self.is_flapping() { FLAPPING_INTERVAL } else { Duration::ZERO };
         let has_recovered = self.problem.is_some() && at > self.at.saturating_add(calm);
         if has_recovered {
-            (self.problem, self.at) = (None, at);
+            (self.problem, self.at, self.succeeded_at, self.recovery) = (None, at, None, None);
+        } else if self.problem.is_some() && at > self.at {
+            self.succeeded_at = self.succeeded_at.max(Some(at));
         }
         has_recovered
     }
@@ -104,6 +162,21 @@ mod tests {
     use rand::{Rng, SeedableRng};
 
     use super::*;
+
+    #[test]
+    fn flapping_job_recovers_without_another_run() {
+        let (mut incident, at) =
+            (Incident::new(Id::of_content(b"")), |minute: i64| Timestamp::from_micros((1_000 + minute) * 60_000_000));
+        for minute in (0..12).step_by(2) {
+            incident.on_problem(Problem::Failed, at(minute), RETENTION, at(minute));
+            assert_eq!(incident.recovers_at(), None);
+            incident.on_success(at(minute + 1));
+        }
+        for (minute, problem) in [(69, Some(Problem::Failed)), (70, None)] {
+            incident.on_calm(at(minute));
+            assert_eq!(incident.problem, problem);
+        }
+    }
 
     #[test]
     fn any_history_has_few_messages_and_hides_no_problem() {

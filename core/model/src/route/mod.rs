@@ -30,9 +30,11 @@ pub struct Route {
     pub description: Option<String>,
     #[serde(default = "yes")]
     pub enabled: bool,
-    pub mail: Option<MailRoute>,
-    pub webhook: Option<WebhookRoute>,
-    pub chat: Option<ChatRoute>,
+    #[serde(flatten)]
+    #[schemars(with = "DestinationFields")]
+    pub destination: RouteDestination,
+    /// Combines the messages about many jobs. By default, routes to mail and chats do.
+    pub summarize: Option<bool>,
     #[serde(default)]
     pub events: Vec<RouteEvent>,
     /// Packs whose events the route reports besides those of its own.
@@ -49,6 +51,23 @@ pub struct Route {
     pub remind_every: ConfigDuration,
     #[serde(default)]
     pub metadata_file: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum RouteDestination {
+    Mail(MailRoute),
+    Webhook(WebhookRoute),
+    Chat(ChatRoute),
+}
+
+// The released schema of a route has these fields.
+#[skip_serializing_none]
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct DestinationFields {
+    mail: Option<MailRoute>,
+    webhook: Option<WebhookRoute>,
+    chat: Option<ChatRoute>,
 }
 
 resource!(Route: "routes", |route| {
@@ -83,11 +102,23 @@ impl Route {
 
     /// Returns the unrendered settings of the destination.
     pub fn templates(&self) -> serde_json::Value {
-        serde_json::json!([self.mail, self.webhook, self.chat])
+        serde_json::json!(self.destination)
     }
 
     pub fn ca_cert(&self) -> Option<&str> {
-        self.mail.as_ref().map_or_else(|| self.webhook.as_ref()?.ca_cert.as_deref(), |mail| mail.ca_cert.as_deref())
+        match &self.destination {
+            RouteDestination::Mail(mail) => mail.ca_cert.as_deref(),
+            RouteDestination::Webhook(webhook) => webhook.ca_cert.as_deref(),
+            RouteDestination::Chat(_) => None,
+        }
+    }
+
+    pub const fn format(&self) -> Option<WebhookFormat> {
+        if let RouteDestination::Webhook(webhook) = &self.destination { Some(webhook.format) } else { None }
+    }
+
+    pub fn summarizes(&self) -> bool {
+        self.summarize.unwrap_or(!matches!(self.format(), Some(WebhookFormat::Json | WebhookFormat::Pagerduty)))
     }
 }
 
@@ -125,6 +156,8 @@ pub struct WebhookRoute {
     #[serde(default)]
     pub format: WebhookFormat,
     pub routing_key: Option<String>,
+    /// Replaces the format: a mapping that is sent as JSON, or a text. Its strings are templates that can read `message`.
+    pub body: Option<serde_json::Value>,
     #[serde(default)]
     pub headers: BTreeMap<String, String>,
     pub ca_cert: Option<String>,

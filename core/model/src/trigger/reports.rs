@@ -13,6 +13,8 @@ pub struct RuleFailure {
     pub pack: String,
     pub action_ref: String,
     pub trigger_instance_id: Id,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
     /// Present if a failed execution was stored, which has its own failure event.
     pub execution_id: Option<Id>,
     pub cause: String,

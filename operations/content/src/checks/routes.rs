@@ -5,7 +5,7 @@ use domain::secrets::external_secrets::{reference, references_in};
 use domain::triggers::is_credential_header;
 use domain::{DomainError, Result};
 use model::outbox::{MailServer, WebhookFormat};
-use model::route::{MailRoute, RouteEvent, WebhookRoute};
+use model::route::{MailRoute, RouteDestination, RouteEvent, WebhookRoute};
 use model::rule::flow_control::check_window;
 use model::{Object, Route, Timestamp, has_text};
 use serde_json::{Value, json};
@@ -22,12 +22,18 @@ pub fn route(source: &Object, pack: &str, now: Timestamp) -> Result<Route> {
     if let Some(to) = source.get_mut("mail").and_then(|mail| mail.get_mut("to")).filter(|to| to.is_string()) {
         *to = json!([to.take()]);
     }
+    source.retain(|name, value| !value.is_null() || !Route::DESTINATIONS.contains(&name.as_str()));
+    if Route::DESTINATIONS.iter().filter(|name| source.contains_key(**name)).count() != 1 {
+        return Err(DomainError::Invalid("A route needs exactly one of mail, webhook and chat.".to_owned()));
+    }
     let route: Route = to_resource(&source, "route", pack, now)?;
-    match (&route.mail, &route.webhook, &route.chat) {
-        (Some(mail), None, None) => check_mail(mail)?,
-        (None, Some(webhook), None) => check_webhook(webhook)?,
-        (None, None, Some(_)) => {}
-        _ => return Err(DomainError::Invalid("A route needs exactly one of mail, webhook and chat.".to_owned())),
+    match &route.destination {
+        RouteDestination::Mail(mail) => check_mail(mail)?,
+        RouteDestination::Webhook(webhook) => check_webhook(webhook)?,
+        RouteDestination::Chat(_) => {}
+    }
+    if route.summarizes() && route.format() == Some(WebhookFormat::Pagerduty) {
+        return Err(invalid("summarize", "can't be used with PagerDuty, which needs an event for each incident"));
     }
     let templates = route.templates();
     references_in([&templates])?;
@@ -80,6 +86,18 @@ fn check_webhook(webhook: &WebhookRoute) -> Result<()> {
     if is_literal(url) && url.strip_prefix("https://").or_else(|| url.strip_prefix("http://")).is_none_or(str::is_empty)
     {
         return Err(invalid("webhook.url", "must be an address that starts with https:// or http://"));
+    }
+    if webhook.body.is_some() && webhook.format != WebhookFormat::Json {
+        return Err(invalid("webhook.body", "replaces the format, so remove one of them"));
+    }
+    // A quote in a message would break JSON that is written as one string.
+    let is_json =
+        |text: &str| text.trim_start().strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('"'));
+    if webhook.body.as_ref().and_then(Value::as_str).is_some_and(is_json) {
+        return Err(invalid(
+            "webhook.body",
+            "has JSON inside a string. Remove the outer quotes, so that Squall encodes each value",
+        ));
     }
     match (webhook.format == WebhookFormat::Pagerduty, webhook.routing_key.is_some()) {
         (true, false) => Err(invalid("webhook", "needs a routing_key for the format pagerduty")),

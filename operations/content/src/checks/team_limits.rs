@@ -6,7 +6,7 @@ use domain::Result;
 use domain::rules::RuleInput;
 use domain::secrets::external_secrets::reference;
 use domain::triggers::ownership::lacks_use;
-use model::route::{CHAT_ACTION, is_inline_certificate};
+use model::route::{CHAT_ACTION, RouteDestination, is_inline_certificate};
 use model::{ActionAlias, Policy, PoolName, Route, Team, Teams, Trigger, WebhookSettings};
 use serde_json::Value;
 
@@ -104,7 +104,7 @@ impl<'a> TeamLimits<'a> {
         if route.ca_cert().is_some_and(|text| is_literal(text) && !is_inline_certificate(text)) {
             return self.refuse("read the node's files. Put the certificate itself in `ca_cert`");
         }
-        if route.chat.is_some() { self.check_action(CHAT_ACTION) } else { Ok(()) }
+        if matches!(route.destination, RouteDestination::Chat(_)) { self.check_action(CHAT_ACTION) } else { Ok(()) }
     }
 
     pub fn check_key(&self, key: &str) -> Result<()> {

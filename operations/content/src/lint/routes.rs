@@ -22,7 +22,15 @@ pub fn check(route: &Metadata, source: &PackSource, known: &Known, findings: &mu
     let scope = Scope { variables: Some(vec!["st2kv", "config_context"]), keeps_invalid_text: false };
     for field in Route::DESTINATIONS {
         let (settings, place) = (&route.content[field], route.place.at(field));
-        scope.check(settings, &place, findings);
+        let mut others = settings.clone();
+        if let Some(body) = others.as_object_mut().and_then(|all| all.remove("body")) {
+            Scope { variables: Some(vec!["st2kv", "config_context", "message"]), ..scope }.check(
+                &body,
+                &place.at("body"),
+                findings,
+            );
+        }
+        scope.check(&others, &place, findings);
         check_config(settings, &place, route.text("/pack"), known, findings);
     }
     if known.packs.get(route.text("/pack")).is_some_and(|pack| pack.routes.is_some()) {

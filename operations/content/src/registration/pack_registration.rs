@@ -362,6 +362,10 @@ impl<'a> PackRegistration<'a> {
                 }
                 PackResource::Route(route) => {
                     services.require(Feature::ROUTES)?;
+                    if matches!(&route.destination, model::route::RouteDestination::Webhook(hook) if hook.body.is_some())
+                    {
+                        services.require(Feature::ROUTE_BODIES)?;
+                    }
                     self.store(file, query.clone(), *route, dry).await?;
                 }
                 PackResource::Webhook(settings) => {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use api::outbox::DeliveryStatus;
 use model::outbox::{Lane, Notification, NotificationKind, RouteMessage};
+use model::route::incident::Incident;
 use model::{Execution, FileRef, Id, OutboxMessage, Route, Timestamp, Versioned};
 use store::{Batch, Condition, Order, Query, StoreError, StoreExt};
 use tokio::time::{Instant, sleep};
@@ -148,6 +149,20 @@ pub async fn retry(services: &Services, mut message: Versioned<OutboxMessage>) -
                 routed.reference
             )));
         };
+        // The recovery may have arrived already, and the last message must not say that the job is failing.
+        let notification = &mut routed.notification;
+        if matches!(notification.kind, NotificationKind::Failed | NotificationKind::Late)
+            && let Some(key) = &notification.incident
+            && let Some(id) = key.split('-').next().and_then(|id| id.parse().ok())
+            && services
+                .store
+                .read::<Incident>(id)
+                .await?
+                .is_none_or(|incident| incident.problem.is_none() || incident.key() != *key)
+        {
+            notification.kind = NotificationKind::Recovered;
+            notification.subject.push_str(" (has recovered since)");
+        }
         // A route that was removed and restored has a new id.
         (routed.id, message.doc.channel) = (route.id, OutboxMessage::channel_of_route(route.id));
     }

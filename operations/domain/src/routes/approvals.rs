@@ -23,33 +23,65 @@ pub(crate) async fn on_request(services: &Services, instance: &TriggerInstance) 
     let Some(InquiryEvent { id }) = payload(instance) else { return Ok(()) };
     let inquiry = services.store.read::<Execution>(id).await?;
     let Some(inquiry) = inquiry.filter(|inquiry| !inquiry.status.is_completed()) else { return Ok(()) };
-    let parent = match inquiry.parent {
-        Some(parent) => services.store.read::<Execution>(parent).await?,
-        None => None,
-    };
-    let (routes, teams) = (services.catalog.routes().await?, services.rbac.teams().await?);
-    let waiting: &Execution = parent.as_ref().unwrap_or(&inquiry);
-    let subject = Subject {
-        action: &waiting.action,
-        rule: rule_of(waiting),
-        workflow: inquiry.governing_action(),
-        teams: Vec::from_iter(team_of_inquiry(&teams, &inquiry, parent.as_deref()).map(|team| team.name.as_str())),
-        is_only_for_teams: false,
-    };
+    let (jobs, requester) = audience(services, &inquiry).await?;
     let approval = payload::<ApprovalRequest>(instance);
     let round = format!("{id} {}", approval.as_ref().map_or(0, |approval| approval.reminder));
-    let mut jobs = subject.jobs(&routes, &teams);
-    jobs.retain(|job| job.route.reports(RouteEvent::Approval));
+
     for job in jobs {
         let mut message = match &approval {
             Some(approval) => approval_message(&job, approval),
             None => inquiry_message(&job, id, services.settings.inquiry_url(id)),
         };
-        message.facts.extend(facts([("Requested by", waiting.user().map(str::to_owned))]));
+        message.facts.extend(facts([("Requested by", requester.clone())]));
         message.incident = Some(id.to_string());
-        let route = job.route.id.to_string();
-        let message_id = Id::derive("route-approval", inquiry.start_timestamp, &[route.as_str(), round.as_str()]);
+        let message_id = message_id(&inquiry, job.route.id, &round);
         outbox::add(services, &OutboxMessage::for_route(message_id, &job.route, message, services.now())).await?;
+    }
+    Ok(())
+}
+
+/// Returns the routes that report an inquiry, and its requester.
+async fn audience(services: &Services, inquiry: &Execution) -> Result<(Vec<Job>, Option<String>)> {
+    let parent = match inquiry.parent {
+        Some(parent) => services.store.read::<Execution>(parent).await?,
+        None => None,
+    };
+    let (routes, teams) = (services.catalog.routes().await?, services.rbac.teams().await?);
+    let waiting: &Execution = parent.as_deref().unwrap_or(inquiry);
+    let subject = Subject {
+        action: &waiting.action,
+        rule: rule_of(waiting),
+        workflow: inquiry.governing_action(),
+        teams: Vec::from_iter(team_of_inquiry(&teams, inquiry, parent.as_deref()).map(|team| team.name.as_str())),
+        is_only_for_teams: false,
+    };
+    let mut jobs = subject.jobs(&routes, &teams);
+    jobs.retain(|job| job.route.reports(RouteEvent::Approval));
+    Ok((jobs, waiting.started_by.as_deref().or(waiting.user()).map(str::to_owned)))
+}
+
+fn message_id(inquiry: &Execution, route: Id, round: &str) -> Id {
+    Id::derive("route-approval", inquiry.start_timestamp, &[&route.to_string(), round])
+}
+
+pub(super) fn has_asked(execution: &Execution) -> bool {
+    !execution.action_is_workflow && execution.log.iter().any(|change| change.status == model::Status::Pending)
+}
+
+/// Resolves the alerts that an inquiry has opened in PagerDuty. Other receivers keep nothing open.
+pub(super) async fn on_end(services: &Services, inquiry: &Execution) -> Result<()> {
+    if !has_asked(inquiry) {
+        return Ok(());
+    }
+    for job in audience(services, inquiry).await?.0 {
+        if job.route.format() == Some(model::outbox::WebhookFormat::Pagerduty) {
+            let message = Notification {
+                incident: Some(inquiry.id.to_string()),
+                ..Notification::new(NotificationKind::Recovered, format!("No longer waiting: {}", job.action), "")
+            };
+            let id = message_id(inquiry, job.route.id, &format!("{} end", inquiry.id));
+            outbox::add(services, &OutboxMessage::for_route(id, &job.route, message, services.now())).await?;
+        }
     }
     Ok(())
 }

@@ -27,15 +27,31 @@ pub(crate) struct Job {
     pub route: Arc<Route>,
     pub action: String,
     pub rule: Option<String>,
+    /// The rule's key, such as a host. Each has its own incidents.
+    pub key: Option<String>,
 }
 
 impl Job {
-    pub fn name(&self) -> &str {
-        self.rule.as_deref().unwrap_or(&self.action)
+    /// A route that can't see the rule doesn't learn its keys.
+    pub fn set_key(&mut self, key: Option<&str>) {
+        self.key = key.filter(|_| self.rule.is_some()).map(str::to_owned);
+    }
+
+    pub fn without_key(&self) -> Self {
+        Self { key: None, ..self.clone() }
+    }
+
+    pub fn name(&self) -> String {
+        let name = self.rule.as_deref().unwrap_or(&self.action);
+        self.key.as_ref().map_or_else(|| name.to_owned(), |key| format!("{name} ({key})"))
     }
 
     pub fn incident_id(&self) -> Id {
-        let kind = if self.rule.is_some() { "rule" } else { "action" };
+        let kind = match (&self.rule, &self.key) {
+            (None, _) => "action",
+            (Some(_), None) => "rule",
+            (Some(_), Some(_)) => "key",
+        };
         Id::of_content(format!("incident {} {kind} {}", self.route.id, self.name()).as_bytes())
     }
 }
@@ -87,7 +103,7 @@ impl<'a> Subject<'a> {
                 None if !self.is_only_for_teams => self.rule,
                 _ => return None,
             };
-            Some(Job { route: route.clone(), action: self.action.to_owned(), rule: rule.map(str::to_owned) })
+            Some(Job { route: route.clone(), action: self.action.to_owned(), rule: rule.map(str::to_owned), key: None })
         };
         routes.iter().filter_map(job).collect()
     }
@@ -104,11 +120,12 @@ pub(crate) async fn jobs_of_run(services: &Services, run: &Execution) -> Result<
     }
     let teams = services.rbac.teams().await?;
     let mut jobs = Subject::from_run(&teams, run).jobs(&routes, &teams);
+    jobs.iter_mut().for_each(|job| job.set_key(run.job_key.as_deref()));
     jobs.retain(|job| job.route.reports(RouteEvent::Failed) || job.route.reports(RouteEvent::Late));
     Ok(jobs)
 }
 
 /// Returns `true` if a route needs to know the outcome of an execution.
 pub(crate) async fn is_watched(services: &Services, execution: &Execution) -> Result<bool> {
-    Ok(!jobs_of_run(services, execution).await?.is_empty())
+    Ok(super::approvals::has_asked(execution) || !jobs_of_run(services, execution).await?.is_empty())
 }

@@ -1,8 +1,8 @@
 //! Renders a route's destination for one attempt. Its credentials exist only in the memory of the sending node.
 
 use futures::future::BoxFuture;
-use model::outbox::{Destination, MailDestination, RouteMessage, WebhookDestination};
-use model::route::{CHAT_ACTION, MailRoute, WebhookRoute, is_inline_certificate};
+use model::outbox::{Destination, MailDestination, Notification, RouteMessage, WebhookDestination};
+use model::route::{CHAT_ACTION, MailRoute, RouteDestination, WebhookRoute, is_inline_certificate};
 use model::{Object, Principal, Route, Secret, has_text};
 use serde_json::Value;
 
@@ -33,13 +33,13 @@ impl ResolvedRoute {
 pub fn resolve<'a>(services: &'a Services, message: &'a RouteMessage) -> BoxFuture<'a, Result<Option<ResolvedRoute>>> {
     Box::pin(async move {
         let Some(route) = outbox::route_of(services, message).await? else { return Ok(None) };
-        budget::Budget::unit(render(services, &route)).await.map(Some)
+        budget::Budget::unit(render(services, &route, message)).await.map(Some)
     })
 }
 
-async fn render(services: &Services, route: &Route) -> Result<ResolvedRoute> {
+async fn render(services: &Services, route: &Route, message: &RouteMessage) -> Result<ResolvedRoute> {
     let team = services.rbac.teams().await?.of_pack(&route.pack).map(|team| team.name.clone());
-    if let (Some(team), Some(_)) = (&team, &route.chat) {
+    if let (Some(team), RouteDestination::Chat(_)) = (&team, &route.destination) {
         require_execute(services, Principal::Team(team), CHAT_ACTION).await?;
     }
     let templates = route.templates();
@@ -50,13 +50,22 @@ async fn render(services: &Services, route: &Route) -> Result<ResolvedRoute> {
     let external = SecretValues::fetch(services, &route.pack, references).await.map_err(FetchError::from)?;
     let vars = Object::from_iter([("config_context".to_owned(), Value::Object(config))]);
 
+    let mut with_message = vars.clone();
+    with_message.insert("message".to_owned(), variable(message));
     let reader = DatastoreCaller {
         user: team.as_deref().map_or(services.system_user(), Principal::Team),
         trusted: team.is_none(),
     };
     let (rendered, decrypted) = render_as(services, reader, &vars, |context| {
         context.requiring_keys(true, |context| {
-            Renderer { context, external: &external, pack: &route.pack, has_team: team.is_some() }.destination(route)
+            Renderer {
+                context,
+                with_message: &with_message,
+                external: &external,
+                pack: &route.pack,
+                has_team: team.is_some(),
+            }
+            .destination(route)
         })
     })
     .await?;
@@ -85,6 +94,8 @@ fn add_credentials(secrets: &mut SecretTexts, destination: &Destination) {
 
 struct Renderer<'a, 'c> {
     context: &'a expr::Context<'c>,
+    /// Only the body may read the message, so that its text can't choose the receiver.
+    with_message: &'a Object,
     external: &'a SecretValues,
     pack: &'a str,
     has_team: bool,
@@ -92,11 +103,10 @@ struct Renderer<'a, 'c> {
 
 impl Renderer<'_, '_> {
     fn destination(&self, route: &Route) -> Result<Destination, String> {
-        match (&route.mail, &route.webhook, &route.chat) {
-            (Some(mail), ..) => self.mail(mail).map(Destination::Mail),
-            (_, Some(webhook), _) => self.webhook(webhook).map(Destination::Webhook),
-            (.., Some(chat)) => Ok(Destination::Chat { channel: self.required("channel", &chat.channel)? }),
-            _ => Err("The route has no destination that this release supports.".to_owned()),
+        match &route.destination {
+            RouteDestination::Mail(mail) => self.mail(mail).map(Destination::Mail),
+            RouteDestination::Webhook(webhook) => self.webhook(webhook).map(Destination::Webhook),
+            RouteDestination::Chat(chat) => Ok(Destination::Chat { channel: self.required("channel", &chat.channel)? }),
         }
     }
 
@@ -129,10 +139,26 @@ impl Renderer<'_, '_> {
         Ok(WebhookDestination {
             url: Secret::new(self.required("url", &webhook.url)?),
             format: webhook.format,
+            body: webhook.body.as_ref().map(|body| self.body(body)).transpose()?,
             routing_key: self.optional("routing_key", webhook.routing_key.as_deref())?.map(Secret::new),
             headers: headers.collect::<Result<_, String>>()?,
             ca_cert: self.certificate(webhook.ca_cert.as_deref())?,
         })
+    }
+
+    /// Renders each string by itself, so that no text can change the structure.
+    fn body(&self, template: &Value) -> Result<Value, String> {
+        match template {
+            Value::String(text) => {
+                let context = &expr::Context { vars: self.with_message, keys: self.context.keys };
+                Ok(Renderer { context, ..*self }.optional("body", Some(text))?.unwrap_or_default().into())
+            }
+            Value::Array(items) => items.iter().map(|item| self.body(item)).collect(),
+            Value::Object(members) => {
+                members.iter().map(|(name, member)| Ok((name.clone(), self.body(member)?))).collect()
+            }
+            constant => Ok(constant.clone()),
+        }
     }
 
     fn certificate(&self, template: Option<&str>) -> Result<Option<String>, String> {
@@ -157,6 +183,9 @@ impl Renderer<'_, '_> {
             expr::render_text(template, self.context).map_err(|error| {
                 match expr::may_read(template, "config_context") {
                     true => format!("{error}. If a setting is missing, run \"st2 pack config {}\".", self.pack),
+                    false if field == "body" => {
+                        format!("{error}. A message has event, subject, text, facts, link and incident.")
+                    }
                     false => error.to_string(),
                 }
             })
@@ -164,6 +193,15 @@ impl Renderer<'_, '_> {
         let text = text.map_err(|error| format!("The route's \"{field}\" can't be rendered: {error}"))?;
         Ok(Some(text).filter(|text| !text.is_empty()))
     }
+}
+
+/// Returns the variable `message`. Every member is present in every message, so a template that works for the sample
+/// works for all.
+fn variable(message: &RouteMessage) -> Value {
+    let Notification { kind, subject, text, link, facts, incident, .. } = &message.notification;
+    let facts = Vec::from_iter(facts.iter().map(|fact| format!("{}: {}", fact.name, fact.value))).join("\n");
+    let [link, incident] = [link, incident].map(|text| text.as_deref().unwrap_or_default());
+    serde_json::json!({"event": kind, "subject": subject, "text": text, "facts": facts, "link": link, "incident": incident})
 }
 
 fn empty(field: &str) -> String {

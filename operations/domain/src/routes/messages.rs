@@ -45,16 +45,29 @@ pub(crate) fn recovery(job: &Job, incident: &Incident, at: Timestamp, link: Stri
     about(job, incident, link, message)
 }
 
+pub(crate) fn late_success(job: &Job, incident: &Incident, link: String) -> Notification {
+    let text = format!(
+        "{} has succeeded, but took longer than expected. It has recovered once a run ends in time.",
+        job.name()
+    );
+    about(
+        job,
+        incident,
+        link,
+        Notification::new(NotificationKind::Late, format!("Succeeded late: {}", job.name()), text),
+    )
+}
+
 /// Adds the parts that all messages of an incident have.
 fn about(job: &Job, incident: &Incident, link: String, mut message: Notification) -> Notification {
     message.facts = [job_facts(job), message.facts].concat();
-    message.incident = Some(format!("{}-{}", incident.id, incident.since.as_micros()));
+    message.incident = Some(incident.key());
     message.link = Some(link);
     message
 }
 
 pub(crate) fn job_facts(job: &Job) -> Vec<Fact> {
-    facts([("Action", Some(job.action.clone())), ("Rule", job.rule.clone())])
+    facts([("Action", Some(job.action.clone())), ("Rule", job.rule.clone()), ("Key", job.key.clone())])
 }
 
 /// Returns the facts that have a value.

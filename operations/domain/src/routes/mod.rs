@@ -12,5 +12,6 @@ mod sending;
 
 pub(crate) use audience::is_watched;
 pub use destination::{ResolvedRoute, resolve};
+pub use incidents::end_calm_incidents;
 pub(crate) use incidents::on_completed;
 pub use sending::{send, send_sample};

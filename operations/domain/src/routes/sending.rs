@@ -1,6 +1,7 @@
 //! Messages that somebody asks for: those of `core.notify`, and samples.
 
 use model::outbox::{Notification, NotificationKind};
+use model::route::RouteDestination;
 use model::{Execution, Id, OutboxMessage, OwnedPrincipal, ResourceSnapshot, Route};
 use store::{Query, StoreExt};
 
@@ -15,7 +16,7 @@ pub async fn send(services: &Services, execution: &Execution, route: &str, mut m
         return Err(DomainError::Invalid(text));
     };
     require_enabled(&found)?;
-    if found.mail.is_some() {
+    if matches!(found.destination, RouteDestination::Mail(_)) {
         outbox::check_files(&message.files)?;
     }
     message.link = Some(services.settings.execution_url(execution.parent.unwrap_or(execution.id)));

@@ -100,7 +100,8 @@ async fn on_failed_rule(services: &Services, instance: &TriggerInstance) -> Resu
     let Some(failure) = payload::<RuleFailure>(instance).filter(|failure| failure.execution_id.is_none()) else {
         return Ok(());
     };
-    let (jobs, at) = (jobs_of_rule(services, &failure.rule, &failure.action_ref).await?, instance.occurrence_time);
+    let (mut jobs, at) = (jobs_of_rule(services, &failure.rule, &failure.action_ref).await?, instance.occurrence_time);
+    jobs.iter_mut().for_each(|job| job.set_key(failure.key.as_deref()));
     let report = ProblemReport {
         problem: Problem::Failed,
         started_at: at,

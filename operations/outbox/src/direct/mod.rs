@@ -8,6 +8,7 @@ mod smtp;
 mod webhook;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use domain::Services;
@@ -25,6 +26,8 @@ use crate::{Attempt, Outbox, SendError, SendOutcome, Sender, resolve_route};
 /// The duty whose holder sends. Every cluster has it, unlike that of the chat.
 pub const DUTY: Duty = Duty::BackupScheduler;
 
+const CALM_CHECK_INTERVAL: Duration = Duration::from_secs(60);
+
 /// Sends while this node holds [`DUTY`], until `cancel`.
 pub fn run(
     services: Arc<Services>,
@@ -33,12 +36,26 @@ pub fn run(
     cancel: CancellationToken,
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
-        let outbox = &Outbox::new(services, DirectSender { mailer: Mailer::new(hostname) });
+        let services = &services;
+        let outbox = &Outbox::new(services.clone(), DirectSender { mailer: Mailer::new(hostname) });
         run_while_leased(DUTY, leases, &cancel, |lease, stop| async move {
-            stop.run_until_cancelled(outbox.run(fence(DUTY, lease))).await;
+            stop.run_until_cancelled(futures::future::join(
+                outbox.run(fence(DUTY, lease)),
+                end_calm_incidents(services),
+            ))
+            .await;
         })
         .await;
     })
+}
+
+async fn end_calm_incidents(services: &Services) {
+    loop {
+        tokio::time::sleep(CALM_CHECK_INTERVAL).await;
+        if let Err(error) = domain::routes::end_calm_incidents(services).await {
+            tracing::warn!(%error, "can't report the recovery of flapping jobs yet");
+        }
+    }
 }
 
 #[derive(Debug)]

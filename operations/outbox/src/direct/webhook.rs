@@ -17,6 +17,21 @@ pub async fn send(
     route: &RouteMessage,
     can_quote_response: bool,
 ) -> Result<(), SendError> {
+    post(hook, message, route, can_quote_response).await?;
+    if message.is_sample() && hook.format == WebhookFormat::Pagerduty {
+        let mut resolution = route.clone();
+        resolution.notification.kind = model::outbox::NotificationKind::Recovered;
+        post(hook, message, &resolution, can_quote_response).await?;
+    }
+    Ok(())
+}
+
+async fn post(
+    hook: &WebhookDestination,
+    message: &OutboxMessage,
+    route: &RouteMessage,
+    can_quote_response: bool,
+) -> Result<(), SendError> {
     let body = match (hook.format, &hook.routing_key) {
         (WebhookFormat::Json, _) => formats::json::body(message, route),
         (WebhookFormat::Slack, _) => formats::slack::body(&route.notification),
@@ -26,7 +41,13 @@ pub async fn send(
     };
     let (headers, ca_cert) = (headers(hook)?, hook.ca_cert.clone());
     let url = url(hook, &headers)?;
-    let request = blocking(move || client(ca_cert.as_deref())).await?.post(url).json(&body);
+    let request = blocking(move || client(ca_cert.as_deref())).await?.post(url);
+    let request = match hook.body.as_ref().unwrap_or(&body) {
+        serde_json::Value::String(text) => {
+            request.header("content-type", "text/plain; charset=utf-8").body(text.clone())
+        }
+        json => request.json(json),
+    };
     let request = request.header("idempotency-key", message.id.to_string()).headers(headers);
     let response = request.send().await.map_err(|error| {
         let advice = certificates::advice(&error);
@@ -70,7 +91,7 @@ async fn rejection(response: Response, can_quote: bool) -> SendError {
     let text = |advice: &str| format!("The webhook answered {status}.{advice}{quote}");
     match status.as_u16() {
         300..=399 => SendError::Unavailable(text(" Redirects aren't followed, so set `url` to the final address.")),
-        400 | 415 | 422 => SendError::Transient(text(" Check `format`, and for PagerDuty `routing_key`.")),
+        400 | 415 | 422 => SendError::Transient(text(" Check `format` or `body`, and for PagerDuty `routing_key`.")),
         401 | 403 => SendError::Transient(text(" Check the credentials in `url` and `headers`.")),
         404 | 405 | 410 => SendError::Unavailable(text(" Check `url`.")),
         413 => SendError::Permanent(text("")),

@@ -17,12 +17,12 @@ pub fn body(message: &OutboxMessage, route: &RouteMessage, routing_key: &str) ->
         None => message.id.to_string(),
     };
     let severity = match notification.kind {
-        NotificationKind::Recovered => {
+        NotificationKind::Recovered | NotificationKind::Rejected => {
             return json!({"routing_key": routing_key, "event_action": "resolve", "dedup_key": key});
         }
         NotificationKind::Failed | NotificationKind::Message => "error",
         NotificationKind::Late | NotificationKind::Redundancy => "warning",
-        NotificationKind::Approval | NotificationKind::Rejected | NotificationKind::Test => "info",
+        NotificationKind::Approval | NotificationKind::Test => "info",
     };
     let mut details = Object::from_iter([("Text".to_owned(), json!(shorten(&notification.text, MAX_TEXT_BYTES)))]);
     details

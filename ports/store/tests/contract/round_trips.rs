@@ -64,7 +64,10 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         name if name == model::WebhookSettings::COLLECTION.name => {
             json!({"url": fields["name"], "sender": "github", "secret_keys": [fields["key"]]})
         }
-        name if name == model::route::incident::Incident::COLLECTION.name => json!({"counted_since": time}),
+        name if name == model::Route::COLLECTION.name => json!({"chat": {"channel": fields["name"]}}),
+        name if name == model::route::incident::Incident::COLLECTION.name => {
+            json!({"counted_since": time, "rule": id(1)})
+        }
         name if name == model::OutboxMessage::COLLECTION.name => {
             let notification = json!({"kind": "failed", "subject": fields["name"], "text": fields["data"]});
             json!({"route": {"id": id(1), "reference": "a.b", "lane": "chat", "notification": notification}})

@@ -7,6 +7,7 @@ use domain::triggers::LATE_TRIGGER;
 use model::resource::to_object;
 use model::rule::schedule::{Expectation, TickOutcome, TickRecord};
 use model::trigger::reports::LateTick;
+use model::trigger::timer::TimerCursor;
 use model::{Id, ScheduleRecord, Timestamp, TriggerInstance};
 use store::{Condition, Order, Query, StoreExt};
 
@@ -45,10 +46,24 @@ pub(super) async fn judge(job: &Job<'_>, record: &mut ScheduleRecord) -> Result<
         }
         let count = 1 + job.schedule.count_between(at, last, MAX_COUNTED_TICKS - 1);
         let id = Id::derive("late-tick", expect.deadline(at), &[&job.rule.id.to_string(), &at.to_string()]);
-        reports.add(job.services, &job.rule, id, LATE_TRIGGER, to_object(&describe(job, expect, &tick, count))).await?;
+        let mut late = describe(job, expect, &tick, count);
+        if tick.outcome == TickOutcome::Missed && may_catch_up(job, last).await? {
+            late.cause = format!(
+                "No success within {}: the job hasn't started, because Squall's timers weren't running. They may still catch up, so check its schedule before you run it by hand",
+                expect.success_within
+            );
+        }
+        reports.add(job.services, &job.rule, id, LATE_TRIGGER, to_object(&late)).await?;
     }
     record.cursor = Some(cursor);
     Ok(reports)
+}
+
+/// Returns `true` until the timers have passed a tick.
+async fn may_catch_up(job: &Job<'_>, at: Timestamp) -> Result<bool> {
+    let timers = super::read::<TimerCursor>(job.services, TimerCursor::singleton_id()).await?;
+    Ok(job.timer.parameters.get("catch_up").is_none_or(|mode| mode != "none")
+        && timers.is_none_or(|timers| timers.at < at))
 }
 
 /// Returns the last of the ticks up to `until` that were missed in a row, so that an outage causes one event.

@@ -45,6 +45,10 @@ impl RuleFiring {
         };
         let request = ExecutionRequest {
             origin: Origin::Rule,
+            job_key: vars
+                .get("rule_key")
+                .filter(|_| services.supports(crate::Feature::KEYED_INCIDENTS))
+                .and_then(|key| key.value().as_str().map(str::to_owned)),
             former_grant: rule.context.contains_key(BY_SHARE).then_some(GrantOrigin::Share),
             started_by: instance.started_by.clone(),
             source: ParameterSource::Authors(owner(services, rule).map(OwnedPrincipal::from).into_iter().collect()),

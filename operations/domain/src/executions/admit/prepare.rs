@@ -288,6 +288,7 @@ fn build(
         result_size: 0,
         context: request.context,
         cause: request.cause,
+        job_key: request.job_key,
         parent: request.parent,
         root_action: request.root_action,
         nested_runs: request.nested_runs,

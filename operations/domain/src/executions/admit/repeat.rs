@@ -71,6 +71,7 @@ pub(super) async fn inherit(services: &Services, original: &Execution) -> Result
         action: original.action.clone(),
         parameters: secrets::parameters(services, original)?.into_owned(),
         caller_behavior: Some(original.behavior),
+        job_key: original.job_key.clone(),
         pool: PoolRequest::repeat(original),
         untrusted: untrusted::text_of(services, original),
         restricted: restricted::of_repetition(original, &BTreeSet::new()),

@@ -91,6 +91,7 @@ pub(crate) struct ExecutionRequest {
     pub untrusted: UntrustedText,
     pub restricted: Option<Box<RestrictedInput>>,
     pub started_by: Option<String>,
+    pub job_key: Option<String>,
     /// For a rule: its owner's former right to the action, whose limits outlast it.
     pub former_grant: Option<GrantOrigin>,
     /// The authors' templates in the untrusted parameters.
