@@ -40,6 +40,19 @@ pub struct Attempts {
     pub is_overtaken: bool,
     /// Number of failures on this node. It begins again when the message is overtaken.
     pub failures: u32,
+    /// Set while the message waits by itself, and the channel goes on.
+    pub not_before: Option<Instant>,
+}
+
+impl Attempts {
+    pub fn is_due(&self) -> bool {
+        self.not_before.is_none_or(|at| at <= Instant::now())
+    }
+
+    /// Returns the end of the message's own pause after another failure.
+    pub fn next_pause(&self) -> Instant {
+        Instant::now() + INITIAL_BACKOFF.saturating_mul(2_u32.saturating_pow(self.failures)).min(MAX_DIRECT_BACKOFF)
+    }
 }
 
 /// Messages to one channel, in their order.
@@ -54,6 +67,7 @@ pub struct Sent {
     /// Messages that were accepted or dropped.
     pub done: Vec<Id>,
     pub failed: Vec<Id>,
+    pub postponed: Vec<(Id, Instant)>,
     /// The message that met a rate limit, an outage or an error of the store, for which it isn't at fault.
     pub interrupted: Option<Id>,
     /// The message that failed just before a later one was accepted.
@@ -64,7 +78,15 @@ pub struct Sent {
 
 impl Sent {
     pub fn new(channel: String) -> Self {
-        Self { channel, done: Vec::new(), failed: Vec::new(), interrupted: None, overtaken: None, outcome: Ok(None) }
+        Self {
+            channel,
+            done: Vec::new(),
+            failed: Vec::new(),
+            postponed: Vec::new(),
+            interrupted: None,
+            overtaken: None,
+            outcome: Ok(None),
+        }
     }
 }
 
@@ -95,6 +117,7 @@ impl Channels {
 
     /// Lets paused channels try again soon, because their settings may have been corrected.
     pub fn shorten_pauses(&mut self) {
+        self.attempts.iter_mut().flatten().for_each(|(_, attempts)| attempts.not_before = None);
         for pause in self.paused.values_mut() {
             pause.backoff.reset();
             pause.until = pause.until.min(Instant::now() + INITIAL_BACKOFF).max(pause.wanted_until);
@@ -135,6 +158,9 @@ impl Channels {
                     lines.push(Line { channel, messages: vec![(message, attempts)] });
                 }
             }
+            for idle in lines.extract_if(.., |line| !line.messages.iter().any(|(_, attempts)| attempts.is_due())) {
+                self.busy.remove(&idle.channel);
+            }
             match last {
                 Some(last) if last > since => since = last,
                 _ => {
@@ -159,13 +185,18 @@ impl Channels {
         }
         let paused = self.paused.iter().filter(|(channel, _)| !self.busy.contains(*channel));
         let pauses = paused.map(|(_, pause)| pause.until.saturating_duration_since(Instant::now()));
-        pauses.fold(CHECK_INTERVAL, Duration::min)
+        let own = self
+            .attempts
+            .iter()
+            .flatten()
+            .filter_map(|(_, attempts)| attempts.not_before?.checked_duration_since(Instant::now()));
+        pauses.chain(own).fold(CHECK_INTERVAL, Duration::min)
     }
 
     /// Records what came of the messages to a channel, and lets the others wait after an error. Returns `false` if another
     /// node has the duty.
     pub fn settle(&mut self, sent: Sent) -> bool {
-        let Sent { channel, done, failed, interrupted, overtaken, outcome } = sent;
+        let Sent { channel, done, failed, postponed, interrupted, overtaken, outcome } = sent;
         self.busy.remove(&channel);
         if !done.is_empty() {
             self.paused.remove(&channel);
@@ -182,6 +213,9 @@ impl Channels {
         all.extend(
             overtaken.map(|id| (id, Attempts { is_uncertain: true, is_overtaken: true, ..Attempts::default() })),
         );
+        for (id, until) in postponed {
+            all.entry(id).or_default().not_before = Some(until);
+        }
         let wanted = match outcome {
             Ok(None) => return true,
             Ok(Some(wanted)) => wanted,

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bus::{Event, Subscription, SubscriptionItem, Topic};
 use domain::Services;
@@ -10,15 +10,18 @@ use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use model::outbox::{DeliveryFailure, Lane};
-use model::{Config, OutboxMessage, Resource, Route};
-use store::{Fence, StoreError, StoreExt};
+use model::{Config, Id, OutboxMessage, Resource, Route, Versioned};
+use parking_lot::Mutex;
+use store::{Batch, Fence, StoreError, StoreExt};
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use crate::channels::{Attempts, Channels, Line, Sent, new_backoff};
 use crate::formats::one_line;
 use crate::http::MAX_RETRY_AFTER;
+use crate::order::{self, Unsent};
 use crate::sender::{Attempt, SendError, SendOutcome, Sender};
+use crate::summary::{self, Conversations};
 
 /// Age at which a message that can't be sent is given up.
 const MAX_AGE: Duration = Duration::from_secs(24 * 3600);
@@ -26,6 +29,8 @@ const MAX_AGE: Duration = Duration::from_secs(24 * 3600);
 const MAX_BLOCKING_FAILURES: u32 = 3;
 /// Number of failures at which a message is given up, counted from the time that the receiver accepted a later one.
 const MAX_OVERTAKEN_FAILURES: u32 = 5;
+/// Interval at which a message checks whether the earlier one about its incident has arrived.
+const ORDER_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 const MAX_REASON_BYTES: usize = 600;
 
 #[derive(Debug)]
@@ -33,6 +38,7 @@ pub struct Outbox {
     services: Arc<Services>,
     sender: Box<dyn Sender>,
     added: Notify,
+    conversations: Mutex<Conversations>,
 }
 
 /// Outcome of an attempt to send a message.
@@ -44,6 +50,8 @@ enum DeliveryOutcome {
     Paused(Duration),
     /// The message has to be tried again.
     Failed,
+    /// Likewise, but only for some of its recipients.
+    Deferred,
 }
 
 /// Reason to look at the waiting messages.
@@ -75,7 +83,7 @@ impl Wakeup {
 
 impl Outbox {
     pub fn new(services: Arc<Services>, sender: impl Sender + 'static) -> Self {
-        Self { services, sender: Box::new(sender), added: Notify::new() }
+        Self { services, sender: Box::new(sender), added: Notify::new(), conversations: Mutex::default() }
     }
 
     /// Adds a message to this lane, unless it was added before. Its delivery doesn't depend on the bus.
@@ -132,11 +140,33 @@ impl Outbox {
     async fn send_line(&self, fence: &Fence, line: Line) -> Sent {
         let mut sent = Sent::new(line.channel);
         let mut queue = VecDeque::from(line.messages);
-        let mut blocking = None;
-        while let Some((message, attempts)) = queue.pop_front() {
-            let id = message.id;
-            let mut attempt = Attempt { message, is_uncertain: attempts.is_uncertain, fence: fence.clone() };
-            match self.deliver(&mut attempt, attempts).await {
+        let (mut blocking, mut unsent) = (None, Unsent::default());
+        loop {
+            if blocking.is_none()
+                && let Err(error) = self.summarize(fence, &mut queue, &mut sent).await
+            {
+                sent.outcome = Err(error);
+                break;
+            }
+            let Some((message, attempts)) = queue.pop_front() else { break };
+            let (id, only_to) = (message.id, unsent.recipients(&message));
+            if !attempts.is_due() || only_to.as_ref().is_some_and(|only| only.is_subset(&message.sent_to)) {
+                sent.postponed.extend(attempts.is_due().then(|| (id, Instant::now() + ORDER_CHECK_INTERVAL)));
+                unsent.add(&message);
+                continue;
+            }
+            let is_new = message.sent_to.is_empty() && message.is_about_job();
+            let mut attempt = Attempt { message, is_uncertain: attempts.is_uncertain, only_to, fence: fence.clone() };
+            let outcome = self.deliver(&mut attempt, attempts).await;
+            if is_new
+                && matches!(
+                    outcome,
+                    Ok(DeliveryOutcome::Accepted | DeliveryOutcome::Removed | DeliveryOutcome::Deferred)
+                )
+            {
+                self.conversations.lock().on_sent(&attempt.message, self.services.now());
+            }
+            match outcome {
                 Ok(DeliveryOutcome::Accepted) if blocking.is_some() => {
                     sent.done.push(id);
                     sent.overtaken = blocking;
@@ -148,16 +178,24 @@ impl Outbox {
                     sent.outcome = Ok(Some(wanted));
                     break;
                 }
-                Ok(DeliveryOutcome::Failed) => {
+                Ok(outcome @ (DeliveryOutcome::Failed | DeliveryOutcome::Deferred)) => {
                     sent.failed.push(id);
-                    sent.outcome = Ok(Some(Duration::ZERO));
-                    if attempts.is_overtaken {
+                    unsent.add(&attempt.message);
+                    if attempts.is_overtaken || matches!(outcome, DeliveryOutcome::Deferred) {
+                        sent.postponed.push((id, attempts.next_pause()));
                         continue;
                     }
+                    sent.outcome = Ok(Some(Duration::ZERO));
                     if blocking.is_some() || attempts.failures + 1 < MAX_BLOCKING_FAILURES {
                         break;
                     }
                     blocking = Some(id);
+                    let mut earlier = Unsent::default();
+                    queue.retain(|(message, _)| {
+                        let is_first = earlier.recipients(message).is_none();
+                        earlier.add(message);
+                        is_first
+                    });
                     // The later messages take turns, because the next one may have the same fault.
                     queue.make_contiguous().sort_by_key(|(_, attempts)| (attempts.is_overtaken, attempts.failures));
                 }
@@ -169,6 +207,53 @@ impl Outbox {
             }
         }
         sent
+    }
+
+    /// Replaces the messages about jobs at the front of a queue with a summary, or lets them wait for one.
+    async fn summarize(
+        &self,
+        fence: &Fence,
+        queue: &mut VecDeque<(Versioned<OutboxMessage>, Attempts)>,
+        sent: &mut Sent,
+    ) -> Result<(), StoreError> {
+        let fits = |message: &OutboxMessage| {
+            message.is_about_job() && message.failure.is_none() && order::incident(message) != Some(summary::SUMMARY)
+        };
+        let count = queue.iter().take_while(|(message, _)| fits(message)).take(summary::MAX_COMBINED).count();
+        // Each message of a route begins in this lane, also one to a chat.
+        if count == 0 || self.sender.lane() != Lane::Direct {
+            return Ok(());
+        }
+        let (first, routes) = (&queue[0].0, self.services.catalog.routes().await?);
+        let route = routes
+            .iter()
+            .find(|route| route.summarizes() && OutboxMessage::channel_of_route(route.id) == first.channel);
+        let Some((route, due)) = route.zip(self.conversations.lock().due(first, &queue[count - 1].0)) else {
+            return Ok(());
+        };
+        let (wait, since) = (due.saturating_duration_since(self.services.now()), first.created_at);
+        // A message of another kind neither waits nor overtakes these.
+        if count == queue.len() && !wait.is_zero() {
+            sent.postponed.extend(queue.drain(..).map(|(message, _)| (message.id, Instant::now() + wait)));
+        } else if count == 1 {
+            queue[0].1.not_before = None;
+        } else {
+            let mut parts = Vec::from_iter(queue.drain(..count).map(|(message, _)| message));
+            let notifications =
+                Vec::from_iter(parts.iter().filter_map(|part| Some(&part.route.as_ref()?.notification)));
+            let combined = summary::combine(&notifications, self.services.settings.webui_base_url.clone());
+            let (doc, mut batch) =
+                (OutboxMessage::for_route(Id::fresh(since), route, combined, since), Batch::with_fence(fence.clone()));
+            batch.insert(&doc);
+            for part in &mut parts {
+                part.doc.is_done = true;
+                batch.update(part);
+            }
+            self.services.store.commit(batch).await?;
+            sent.done.extend(parts.iter().map(|part| part.id));
+            queue.push_front((Versioned { rev: 1, doc }, Attempts::default()));
+        }
+        Ok(())
     }
 
     /// Sends a message, or gives it up.
@@ -211,11 +296,15 @@ impl Outbox {
         error: SendError,
     ) -> Result<DeliveryOutcome, StoreError> {
         let (reason, at) = (error.to_string(), self.services.now());
-        let is_last_attempt = attempts.is_overtaken && attempts.failures + 1 >= MAX_OVERTAKEN_FAILURES;
+        // Without a message about an incident, the receiver would have the wrong state.
+        let is_last_attempt = attempts.is_overtaken
+            && order::incident(&attempt.message).is_none()
+            && attempts.failures + 1 >= MAX_OVERTAKEN_FAILURES;
         let (outcome, retry_at) = match error {
             _ if attempt.message.is_sample() => return self.give_up(attempt, &reason).await,
             SendError::RateLimited(pause) => (DeliveryOutcome::Paused(pause), Some(at.saturating_add(pause))),
             SendError::Unavailable(_) => (DeliveryOutcome::Paused(Duration::ZERO), None),
+            SendError::Deferred(_) => (DeliveryOutcome::Deferred, None),
             SendError::Transient(_) if !is_last_attempt => (DeliveryOutcome::Failed, None),
             SendError::Transient(_) | SendError::Permanent(_) => {
                 // Before the mark, so that the loss of this node can't lose the notice.

@@ -33,6 +33,8 @@ pub struct Attempt {
     pub message: Versioned<OutboxMessage>,
     /// The receiver may have the message although it isn't marked.
     pub is_uncertain: bool,
+    /// The only recipients who have all earlier messages about its incident, if some lack one.
+    pub(crate) only_to: Option<std::collections::BTreeSet<String>>,
     pub(crate) fence: Fence,
 }
 
@@ -69,6 +71,9 @@ pub enum SendError {
     /// The receiver, the settings or the message may be at fault. The outcome may be unknown.
     #[error("{0}")]
     Transient(String),
+    /// Some recipients have the message, and the others may take it later.
+    #[error("{0}")]
+    Deferred(String),
     /// The receiver will never accept this request.
     #[error("{0}")]
     Permanent(String),
@@ -86,7 +91,9 @@ impl SendError {
     /// Hides the route's secrets, which a receiver may have quoted.
     #[must_use]
     pub fn masked(mut self, route: &ResolvedRoute) -> Self {
-        if let Self::Unavailable(text) | Self::Transient(text) | Self::Permanent(text) = &mut self {
+        if let Self::Unavailable(text) | Self::Transient(text) | Self::Deferred(text) | Self::Permanent(text) =
+            &mut self
+        {
             *text = route.mask(text);
         }
         self

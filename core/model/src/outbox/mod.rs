@@ -19,6 +19,9 @@ use crate::resource::{Object, index, resource};
 use crate::route::Route;
 use crate::time::Timestamp;
 
+/// The longest time for which a message waits to be part of a summary.
+pub const MAX_SUMMARY_DELAY: std::time::Duration = std::time::Duration::from_secs(300);
+
 named_enum! {
     /// The part of the outbox that one node sends.
     pub enum Lane {
@@ -122,6 +125,15 @@ impl OutboxMessage {
     /// Returns `true` for the message of `st2 route test`, which gets one attempt.
     pub fn is_sample(&self) -> bool {
         self.route.as_ref().is_some_and(|route| route.notification.kind == NotificationKind::Test)
+    }
+
+    pub fn is_about_job(&self) -> bool {
+        self.route.as_ref().is_some_and(|route| {
+            matches!(
+                route.notification.kind,
+                NotificationKind::Failed | NotificationKind::Late | NotificationKind::Recovered
+            )
+        })
     }
 
     /// Returns `true` if the message was given up, and nobody has dismissed it.

@@ -116,7 +116,16 @@ pub async fn unsent(services: &Services, scope: Option<Condition>) -> Result<Vec
     messages.retain(|message| !message.is_sample());
     let failing = messages.iter().filter(|message| !message.is_done && message.failure.is_some());
     let blocked: HashSet<String> = failing.map(|message| message.channel.clone()).collect();
-    messages.retain(|message| message.is_done || blocked.contains(&message.channel) || message.created_at < overdue);
+    messages.retain(|message| {
+        message.is_done
+            || blocked.contains(&message.channel)
+            || message.created_at
+                < if message.is_about_job() {
+                    overdue.saturating_sub(model::outbox::MAX_SUMMARY_DELAY)
+                } else {
+                    overdue
+                }
+    });
     messages.sort_by_key(|message| (message.created_at, message.id));
     messages.dedup_by_key(|message| message.id);
     let routes = services.catalog.routes().await?;

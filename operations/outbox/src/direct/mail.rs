@@ -36,6 +36,7 @@ impl Mailer {
         services: &Services,
         mail: &MailDestination,
         message: &mut OutboxMessage,
+        only_to: Option<&BTreeSet<String>>,
         notification: Notification,
     ) -> Result<(), SendError> {
         domain::outbox::check_files(&notification.files).map_err(|error| SendError::Permanent(error.to_string()))?;
@@ -47,8 +48,16 @@ impl Mailer {
         }
         let mut recipients = BTreeSet::from_iter(to.iter().map(|mailbox| mailbox.email.clone()));
         recipients.retain(|address| !message.sent_to.contains(&address.to_string()));
+        let count = recipients.len();
+        recipients.retain(|address| only_to.is_none_or(|only| only.contains(&address.to_string())));
+        let rest = match recipients.len() < count {
+            true => Err(SendError::Deferred(
+                "Some recipients must first get an earlier mail about this job. The others got the mail.".to_owned(),
+            )),
+            false => Ok(()),
+        };
         if recipients.is_empty() {
-            return Ok(());
+            return rest;
         }
         // Before the files are read, so that attempts are cheap during an outage.
         let session = Session::open(mail, &self.hostname).await?;
@@ -59,7 +68,7 @@ impl Mailer {
         }
         let headers = to.into_iter().fold(headers(message, &notification, &from), MessageBuilder::to);
         let content = blocking(move || encode(headers, &notification, contents)).await?;
-        session.send(from.email, recipients, &content, &mut message.sent_to).await
+        session.send(from.email, recipients, &content, &mut message.sent_to).await.and(rest)
     }
 
     /// Parses addresses that are separated by commas or line breaks. As in cron, a bare name is a user of this host.

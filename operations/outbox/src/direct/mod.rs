@@ -78,7 +78,10 @@ impl Sender for DirectSender {
         let sent = match &route.destination {
             Destination::Mail(mail) => {
                 let before = attempt.message.sent_to.len();
-                let sent = self.mailer.send(services, mail, &mut attempt.message.doc, routed.notification).await;
+                let sent = self
+                    .mailer
+                    .send(services, mail, &mut attempt.message.doc, attempt.only_to.as_ref(), routed.notification)
+                    .await;
                 if sent.is_err() && attempt.message.sent_to.len() > before {
                     attempt.save(services).await?;
                 }

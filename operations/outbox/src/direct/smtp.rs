@@ -99,13 +99,19 @@ impl Session {
         if refused.is_empty() {
             return Ok(());
         }
-        let text = format!("The mail server refused {}. Check `to`.", refused.join(", "));
+        let advice = match is_temporary {
+            true => {
+                "The refusal is temporary, so Squall tries again. If it is about the host name, set node.mail_name."
+            }
+            false => "Check `to`, and the setting node.mail_name if the server objects to the sender or the host name.",
+        };
+        let text = format!("The mail server refused {}. {advice}", refused.join(", "));
         if sent_to.is_empty() {
             return Err(SendError::Unavailable(text));
         }
         // One wrong address must not delay the later mails to all others.
         let text = format!("{text} The other recipients got the mail.");
-        Err(if is_temporary { SendError::Transient(text) } else { SendError::Permanent(text) })
+        Err(if is_temporary { SendError::Deferred(text) } else { SendError::Permanent(text) })
     }
 }
 
