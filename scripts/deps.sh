@@ -60,6 +60,10 @@ if [ "$what" = test ]; then
     [ -x /usr/bin/python3 ] || packages+=(python3)
     # Remote commands as root, for users that only the tests' sshd knows.
     command -v sudo >/dev/null || packages+=(sudo)
+    # The dependencies of Postfix.
+    for package in ssl-cert cpio netbase e2fsprogs libsasl2-2 libnsl2 libicu-dev iproute2; do
+        dpkg -s $package >/dev/null 2>&1 || packages+=("$package")
+    done
     # A sender of webhooks.
     command -v prometheus-alertmanager >/dev/null || packages+=(prometheus-alertmanager)
     # An LDAP server for logins.
@@ -147,6 +151,16 @@ if [ ${#packages[@]} -gt 0 ]; then
         if grep -qxF "$package" <<<"$known"; then available+=("$package"); else echo "apt has no package $package" >&2; fi
     done
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends "${available[@]}"
+fi
+
+# A test installs Postfix in a private view of this machine, because the package would replace its mail server.
+if [ "$what" = test ] && command -v apt-get >/dev/null && [ ! -s "$cache/postfix/postfix.deb" ]; then
+    mkdir -p "$cache/postfix"
+    (
+        cd "$cache/postfix"
+        apt-get download -q postfix || { as_root apt-get update -q && apt-get download -q postfix; }
+        mv postfix_*.deb postfix.deb
+    )
 fi
 
 # The guest's kernel. Its package is only unpacked, because installing it would change how this machine boots.

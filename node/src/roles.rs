@@ -335,7 +335,9 @@ fn start_schedulers(wiring: &RoleContext<'_>, roles: &mut Roles) {
         run_backup_scheduler(services.clone(), RecoverySettings::default(), duty, session, live, cancel)
     });
     let duty = group.duty(outbox::direct::DUTY);
-    roles.turns.run("outbox", |cancel| outbox::direct::run(services.clone(), hostname(), duty, cancel));
+    roles.turns.run("outbox", |cancel| {
+        outbox::direct::run(services.clone(), config.node.mail_name.clone().unwrap_or_else(hostname), duty, cancel)
+    });
     let (duty, settings) = (group.duty(Duty::GarbageCollector), config.garbage_collector.clone());
     roles.turns.run("garbage collector", |cancel| run_garbage_collector(services.clone(), settings, duty, cancel));
     roles.deciders.run("rules engine", |cancel| run_rules_engine(services.clone(), RulesSettings::default(), cancel));

@@ -128,6 +128,8 @@ pub fn hostname() -> String {
 pub struct Node {
     /// Name in the cluster; the host's name by default.
     pub name: Option<String>,
+    /// Name by which mail servers know this host; its fully qualified name by default.
+    pub mail_name: Option<String>,
     /// Directory for all data of this node.
     pub data_dir: PathBuf,
     /// Roles of the node: api, scheduler, runner, timers, sensors, raft, chatops; all of them by default.

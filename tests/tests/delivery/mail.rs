@@ -139,3 +139,26 @@ async fn sendmail_takes_lists_and_files() -> Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn alerts_of_a_crontab_reach_the_mailbox_through_postfix() -> Result<()> {
+    let package = std::path::PathBuf::from(std::env::var("HOME")?).join(".cache/squall/postfix/postfix.deb");
+    let isolated = || {
+        let mut command = Command::new("unshare");
+        command.args(["--mount", "--uts", "--net", "--pid", "--mount-proc", "--kill-child"]);
+        command
+    };
+    if !package.exists() || !isolated().arg("true").output()?.status.success() {
+        reference::skip(if package.exists() {
+            reference::Missing::Root
+        } else {
+            reference::Missing::Program("postfix")
+        });
+        return Ok(());
+    }
+    let (script, dir) = (concat!(env!("CARGO_MANIFEST_DIR"), "/tests/delivery/postfix.sh"), tempfile::tempdir()?);
+    let output =
+        isolated().arg(script).arg(package).arg(e2e::binary("squall").with_file_name("")).arg(dir.path()).output()?;
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&[output.stdout, output.stderr].concat()));
+    Ok(())
+}

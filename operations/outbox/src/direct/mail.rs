@@ -8,7 +8,7 @@ use lettre::message::header::{ContentTransferEncoding, ContentType, HeaderName, 
 use lettre::message::{Attachment, Body, Mailbox, Mailboxes, MessageBuilder, MultiPart, SinglePart};
 use model::outbox::{MailDestination, Notification};
 use model::{FileRef, Id, OutboxMessage};
-use tokio::sync::Semaphore;
+use tokio::sync::{OnceCell, Semaphore};
 
 use super::blocking;
 use super::smtp::Session;
@@ -22,12 +22,13 @@ const MAX_TEXT_BYTES: usize = 1 << 20;
 #[derive(Debug)]
 pub struct Mailer {
     hostname: String,
+    full_name: OnceCell<String>,
     attachments: Semaphore,
 }
 
 impl Mailer {
     pub fn new(hostname: String) -> Self {
-        Self { hostname, attachments: Semaphore::new(MAX_MAILS_WITH_FILES) }
+        Self { hostname, full_name: OnceCell::new(), attachments: Semaphore::new(MAX_MAILS_WITH_FILES) }
     }
 
     /// Sends the mail to the recipients who don't have it yet, and adds them to the message's `sent_to`.
@@ -40,9 +41,12 @@ impl Mailer {
         notification: Notification,
     ) -> Result<(), SendError> {
         domain::outbox::check_files(&notification.files).map_err(|error| SendError::Permanent(error.to_string()))?;
-        let [from] = <[Mailbox; 1]>::try_from(self.mailboxes("from", &mail.from)?)
+        let host = self.full_name.get_or_init(|| super::mail_name::qualify(&self.hostname)).await;
+        // Strict servers refuse a sender without a full domain.
+        let from = mail.from.strip_suffix("@localhost").filter(|_| host.contains('.')).unwrap_or(&mail.from);
+        let [from] = <[Mailbox; 1]>::try_from(mailboxes(host, "from", from)?)
             .map_err(|_| SendError::unavailable("`from` must be one address."))?;
-        let to = self.mailboxes("to", &mail.to.join("\n"))?;
+        let to = mailboxes(host, "to", &mail.to.join("\n"))?;
         if !(1..=MAX_RECIPIENTS).contains(&to.len()) {
             return Err(SendError::Unavailable(format!("`to` must have 1 to {MAX_RECIPIENTS} addresses.")));
         }
@@ -60,7 +64,7 @@ impl Mailer {
             return rest;
         }
         // Before the files are read, so that attempts are cheap during an outage.
-        let session = Session::open(mail, &self.hostname).await?;
+        let session = Session::open(mail, host, message.failure.as_ref()).await?;
         let _permit = self.attachments.acquire_many(u32::from(!notification.files.is_empty())).await;
         let mut contents = Vec::new();
         for file in &notification.files {
@@ -69,24 +73,6 @@ impl Mailer {
         let headers = to.into_iter().fold(headers(message, &notification, &from), MessageBuilder::to);
         let content = blocking(move || encode(headers, &notification, contents)).await?;
         session.send(from.email, recipients, &content, &mut message.sent_to).await.and(rest)
-    }
-
-    /// Parses addresses that are separated by commas or line breaks. As in cron, a bare name is a user of this host.
-    fn mailboxes(&self, key: &str, list: &str) -> Result<Vec<Mailbox>, SendError> {
-        let mut found = Vec::new();
-        for line in list.lines() {
-            // A quoted name may contain a comma.
-            if let Ok(mailboxes) = line.trim().parse::<Mailboxes>() {
-                found.extend(mailboxes);
-                continue;
-            }
-            for entry in line.split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
-                let address = if entry.contains('@') { entry.to_owned() } else { format!("{entry}@{}", self.hostname) };
-                let invalid = |_| SendError::Unavailable(format!("\"{entry}\" in `{key}` isn't a mail address."));
-                found.push(address.parse::<Mailbox>().map_err(invalid)?);
-            }
-        }
-        Ok(found)
     }
 }
 
@@ -142,4 +128,22 @@ fn attachment(name: &str, content: Vec<u8>) -> Result<SinglePart, SendError> {
     let kind = ContentType::parse(&format!("{kind}{charset}")).map_err(SendError::transient)?;
     let body = Body::new_with_encoding(content, ContentTransferEncoding::Base64).unwrap_or_else(Body::new);
     Ok(Attachment::new(name.to_owned()).body(body, kind))
+}
+
+/// Parses addresses that are separated by commas or line breaks. As in cron, a bare name is a user of this host.
+fn mailboxes(host: &str, key: &str, list: &str) -> Result<Vec<Mailbox>, SendError> {
+    let mut found = Vec::new();
+    for line in list.lines() {
+        // A quoted name may contain a comma.
+        if let Ok(mailboxes) = line.trim().parse::<Mailboxes>() {
+            found.extend(mailboxes);
+            continue;
+        }
+        for entry in line.split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
+            let address = if entry.contains('@') { entry.to_owned() } else { format!("{entry}@{host}") };
+            let invalid = |_| SendError::Unavailable(format!("\"{entry}\" in `{key}` isn't a mail address."));
+            found.push(address.parse::<Mailbox>().map_err(invalid)?);
+        }
+    }
+    Ok(found)
 }

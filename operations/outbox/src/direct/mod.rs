@@ -4,6 +4,7 @@
 
 mod certificates;
 mod mail;
+mod mail_name;
 mod smtp;
 mod webhook;
 

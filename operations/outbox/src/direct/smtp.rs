@@ -11,7 +11,7 @@ use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, CertificateStore, TlsParameters};
 use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, MailParameter};
-use model::outbox::{MailDestination, MailEncryption, MailServer};
+use model::outbox::{DeliveryFailure, MailDestination, MailEncryption, MailServer};
 use tokio::time::timeout;
 
 use super::{blocking, certificates};
@@ -29,7 +29,11 @@ pub struct Session(AsyncSmtpConnection);
 
 impl Session {
     /// Connects and logs in.
-    pub async fn open(mail: &MailDestination, hostname: &str) -> Result<Self, SendError> {
+    pub async fn open(
+        mail: &MailDestination,
+        hostname: &str,
+        last: Option<&DeliveryFailure>,
+    ) -> Result<Self, SendError> {
         let login = match (&mail.username, &mail.password) {
             (Some(username), Some(password)) => Some(Credentials::new(username.clone(), password.reveal().to_owned())),
             (None, None) => None,
@@ -42,15 +46,18 @@ impl Session {
             if let Some(login) = &login {
                 connection.auth(DEFAULT_MECHANISMS, login).await.map_err(|error| {
                     SendError::Unavailable(format!(
-                        "The login failed: {}. Check `username` and `password`; an encrypted key needs `decrypt_kv`.",
-                        describe(&error)
+                        "The login failed: {}. {}",
+                        describe(&error),
+                        login_advice(&server.host, &describe(&error))
                     ))
                 })?;
             }
             Ok::<_, SendError>(Self(connection))
         };
         let silent = "The mail server doesn't answer. Check the host and port in `url`; port 465 needs smtps://.";
-        timeout(OPEN_TIMEOUT, Box::pin(opening)).await.map_err(|_| SendError::unavailable(silent))?
+        // A server may delay its greeting for five minutes. The first attempt is short, so that people learn of a wrong port.
+        let limit = if last.is_some_and(|failure| failure.reason == silent) { SEND_TIMEOUT } else { OPEN_TIMEOUT };
+        timeout(limit, Box::pin(opening)).await.map_err(|_| SendError::unavailable(silent))?
     }
 
     /// Sends a mail, and adds the recipients who got it to `sent_to`. Fails unless all of them did.
@@ -78,7 +85,7 @@ impl Session {
         let parameters = Vec::from_iter((!content.is_ascii()).then_some(MailParameter::SmtpUtfEight));
         self.0.command(Mail::new(Some(from), parameters)).await.map_err(|error| {
             let error = describe(&error);
-            SendError::Unavailable(format!("The mail server refused the sender: {error}. Check `from` and the login."))
+            SendError::Unavailable(format!("The mail server refused the sender: {error}. Check `from` and the login. The name of this node is the setting node.mail_name."))
         })?;
         let (mut accepted, mut refused, mut is_temporary) = (Vec::new(), Vec::new(), false);
         for address in to {
@@ -99,13 +106,10 @@ impl Session {
         if refused.is_empty() {
             return Ok(());
         }
-        let advice = match is_temporary {
-            true => {
-                "The refusal is temporary, so Squall tries again. If it is about the host name, set node.mail_name."
-            }
-            false => "Check `to`, and the setting node.mail_name if the server objects to the sender or the host name.",
-        };
-        let text = format!("The mail server refused {}. {advice}", refused.join(", "));
+        let text = format!(
+            "The mail server refused {}. Check `to`, and the setting node.mail_name if the server objects to the sender or the host name.",
+            refused.join(", ")
+        );
         if sent_to.is_empty() {
             return Err(SendError::Unavailable(text));
         }
@@ -153,6 +157,17 @@ fn handshake_only(host: &str) -> Result<TlsParameters, SendError> {
     parameters.build_rustls().map_err(connection_failed)
 }
 
+fn login_advice(host: &str, response: &str) -> &'static str {
+    let is_from = |marks: &[&str]| marks.iter().any(|mark| host.contains(mark) || response.contains(mark));
+    if is_from(&["office365.com", "outlook.com", "5.7.139", "5.7.30 "]) {
+        "Microsoft 365 may not accept passwords for SMTP. Create an inbound connector for this node's IP address, set `url` to your domain's MX host on port 25, and remove the login."
+    } else if is_from(&["gmail.com", "google.com", "gsmtp"]) {
+        "Gmail doesn't accept the account's own password. Use an app password, or Google Workspace's smtp-relay.gmail.com without a login."
+    } else {
+        "Check `username` and `password`; an encrypted key needs `decrypt_kv`."
+    }
+}
+
 fn connection_failed(error: Error) -> SendError {
     unreachable(&describe(&error), &error)
 }
@@ -162,6 +177,9 @@ fn unreachable(cause: &str, error: &(dyn std::error::Error + 'static)) -> SendEr
 }
 
 fn content_refused(error: Error) -> SendError {
+    if error.source().is_some_and(|cause| cause.is::<std::str::Utf8Error>()) {
+        return SendError::Permanent("The mail server answered with text that is not UTF-8. The mail has probably arrived, so it is not sent again.".to_owned());
+    }
     let text = format!("The mail server didn't accept the mail: {}.", describe(&error));
     if error.is_permanent() { SendError::Permanent(text) } else { SendError::Transient(text) }
 }
