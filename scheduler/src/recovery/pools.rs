@@ -20,6 +20,15 @@ const MAX_CONCURRENT_WRITES: usize = 8;
 pub(super) async fn check_pool(services: &Services, pool: &Pool) -> Result<bool> {
     let is_served = pools::has_runner(services, &pool.name);
     let cutoff = services.now().saturating_sub(services.settings.pool_timeout);
+    if !is_served && pool.unserved_since.is_some() {
+        // Nobody is left to confirm the end of a lost node's remote commands.
+        let running = Query::eq("status", Status::Running).and(Condition::Eq("pool", pool.name.as_str().into()));
+        let unanswered =
+            running.and(Condition::Le("check_at", services.now().saturating_sub(remote_work::STOP_TIMEOUT).into()));
+        for id in services.store.ids(Execution::COLLECTION, &unanswered.limit(MAX_FAILED_PER_SWEEP)).await? {
+            fail(services, pool, id).await?;
+        }
+    }
     match pool.unserved_since {
         since if since.is_some() == is_served => record(services, pool.id, is_served).await?,
         Some(since) if since <= cutoff => {
@@ -54,11 +63,14 @@ async fn fail(services: &Services, pool: &Pool, id: Id) -> Result<()> {
     let mut outcome = None;
     let ended = update(services, id, |execution: &mut Execution, now| {
         let is_overdue = pools::deadline(services, pool, execution).is_some_and(|deadline| deadline <= now);
+        let lost = execution.lost_node().map(remote_work::lost_runner_error);
         outcome =
             final_status(execution, now).filter(|status| is_overdue && execution.transition_to(*status, now).is_ok());
         if outcome.is_some() {
             let (name, timeout) = (&pool.name, ConfigDuration(services.settings.pool_timeout));
             let error = format!("No runner of pool \"{name}\" was available for {timeout} (runners.pool_timeout).");
+            let error =
+                lost.map_or(error, |lost| format!("{lost} Pool \"{name}\" has no other runner to stop its commands."));
             set_error(execution, &error);
             remote_work::name_hosts(execution);
         }

@@ -5,6 +5,8 @@
 
 pub(crate) mod template;
 
+use std::time::Duration;
+
 use model::{Execution, Pool, PoolName, Resource, Status, Timestamp};
 use store::{Condition, Query, StoreError, StoreExt};
 
@@ -14,6 +16,9 @@ pub use template::sensor_pool;
 
 /// Maximum number of executions that are counted for each pool and status.
 const MAX_COUNT: u64 = 100_000;
+
+/// Time that a runner has to end the processes of a lost attempt.
+pub const STOP_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Names of the nodes of a pool, by role.
 #[derive(Debug, Clone, Default)]
@@ -75,7 +80,8 @@ pub fn has_runner(services: &Services, pool: &PoolName) -> bool {
 /// Returns the time at which an execution fails unless its pool gets a runner; `None` if the pool has one.
 pub fn deadline(services: &Services, pool: &Pool, execution: &Execution) -> Option<Timestamp> {
     let since = pool.unserved_since?.max(execution.check_at?).max(execution.earliest_start());
-    Some(since.saturating_add(services.settings.pool_timeout))
+    let timeout = services.settings.pool_timeout;
+    Some(since.saturating_add(if execution.lost_node().is_some() { timeout.min(STOP_TIMEOUT) } else { timeout }))
 }
 
 /// Returns the condition for the executions of a pool. There is none while it is the only pool, which spares queries from

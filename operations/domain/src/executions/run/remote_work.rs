@@ -5,18 +5,15 @@
 //! processes from any runner of its pool.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use model::execution::remote_work::{HOSTS_FIELD, RemoteWork};
 use model::{Execution, ExternalWork, Json, Object, ResultValue, Status, Timestamp, Versioned};
 use serde_json::{Value, json};
 use store::StoreExt;
 
+pub use crate::executions::pools::STOP_TIMEOUT;
 use crate::executions::record::update::{require_attempt, set_result, update};
 use crate::{DomainError, Result, Services};
-
-/// Time that a runner has to end the processes of a lost attempt.
-pub const STOP_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Replaces the record of a running attempt. Fails with [`DomainError::Superseded`] if it has ended.
 pub async fn record(services: &Services, claimed: &Versioned<Execution>, work: &RemoteWork) -> Result<()> {
