@@ -30,6 +30,8 @@ class Mailbox:
     async def handle_RCPT(self, _smtp: SMTP, _session: Session, envelope: Envelope, to: str, _options: object) -> str:
         if to.startswith("unknown"):
             return "550 5.1.1 No such user"
+        if to.startswith("full") and not self.path.with_name("emptied").exists():
+            return "452 4.2.2 Mailbox full"
         envelope.rcpt_tos.append(to)
         return "250 OK"
 

@@ -20,7 +20,7 @@ fn job(code: u8) -> Value {
     json!({"name": "job", "runner_type": "local-shell-cmd", "parameters": parameters})
 }
 
-async fn set_files(bed: &Bed, files: Value) -> Result<()> {
+pub(super) async fn set_files(bed: &Bed, files: Value) -> Result<()> {
     for (path, content) in files.as_object().context("files")? {
         write(&bed.node.data_dir, &format!("packs/ops/{path}"), &content.to_string())?;
     }

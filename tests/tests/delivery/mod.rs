@@ -3,6 +3,7 @@
 mod chat;
 mod incidents;
 mod mail;
+mod truth;
 mod webhooks;
 
 use std::time::Duration;

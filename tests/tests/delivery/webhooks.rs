@@ -112,6 +112,19 @@ async fn formats_keep_text_literal_and_within_their_limits() -> Result<()> {
     bed.run("ops.job", json!({"cmd": "true"})).await?;
     let resolve = json!({"routing_key": "R0UT1NG", "event_action": "resolve", "dedup_key": trigger["dedup_key"]});
     assert_eq!(receiver.next().await?.body, resolve);
+    bed.test("ops.pager").await?;
+    let (opened, closed) = (receiver.next().await?.body, receiver.next().await?.body);
+    assert_eq!((&closed["event_action"], &closed["dedup_key"]), (&json!("resolve"), &opened["dedup_key"]));
+
+    let body =
+        json!({"content": "{{ message.text }}", "title": "{{ message.subject }}", "allowed_mentions": {"parse": []}});
+    bed.set_routes("webhook", json!({"shaped": {"url": url, "body": body}})).await?;
+    let text = r#"", "allowed_mentions": null, "x": "\"#;
+    bed.notify("ops.shaped", "[1]", text).await?;
+    assert_eq!(
+        receiver.next().await?.body,
+        json!({"content": text, "title": "[1]", "allowed_mentions": {"parse": []}})
+    );
     Ok(())
 }
 
