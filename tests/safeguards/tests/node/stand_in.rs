@@ -46,7 +46,7 @@ impl Runner for StandIn {
             return Ok(AttemptOutcome::new(Status::Succeeded, parameters));
         }
         let mut input: Box<Input> = serde_json::from_value(parameters.clone())?;
-        input.principal = serde_json::from_value(run.principal().into())?;
+        input.principal = serde_json::from_value(run.principal().to_string().into())?;
         input.script = tokio::fs::read_to_string(run.pack_directory().await?.join(SCRIPT)).await?;
         if let Some(path) = &input.report {
             input.report = Some(tokio::fs::read_to_string(path).await?);
