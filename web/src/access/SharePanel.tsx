@@ -29,8 +29,8 @@ function Shares({ action }: { action: string }): ReactNode {
   const { users = [], roles = [], team, warnings = [] } = shares.data ?? {};
   const others = ["administrators", ...roles.map(role => `the role ${role}`)];
   if (team) others.push(`the team ${team}`);
-others.push(...(shares.data?.other_teams ?? []).map(name => `the team ${name}`));
-const people = (shares.data?.may_run ?? []).filter(name => !users.includes(name));
+  others.push(...(shares.data?.other_teams ?? []).map(name => `the team ${name}`));
+  const people = (shares.data?.may_run ?? []).filter(name => !users.includes(name));
   return (
     <div className="rbac-panel">
       <RbacOffer />
@@ -65,7 +65,7 @@ const people = (shares.data?.may_run ?? []).filter(name => !users.includes(name)
           </ul>
           {removing.error && <p role="alert">{removing.error.message}</p>}
           <p className="quiet-text">Also available to {others.join(", ")}.</p>
-{people.length > 0 && <p className="quiet-text">That includes {people.join(", ")}.</p>}
+          {people.length > 0 && <p className="quiet-text">That includes {people.join(", ")}.</p>}
         </div>
       )}
     </div>

@@ -289,13 +289,19 @@ export interface Rerun {
 const RERUN = "POST /api/v1/executions/{id}/re_run";
 
 function bodyOf(rerun: Rerun): Body<typeof RERUN> {
-const { tasks, onlyFailedItems, failedOnly, input, parameters = {}, pool } = rerun;
-const body = tasks ? { tasks, reset: onlyFailedItems || failedOnly ? [] : tasks, input } : { parameters, pool };
-return failedOnly ? { ...body, failed_only: true } : body;
+  const { tasks, onlyFailedItems, failedOnly, input, parameters = {}, pool } = rerun;
+  const body = tasks
+    ? { tasks, reset: onlyFailedItems || failedOnly ? [] : tasks, input }
+    : { parameters, pool };
+  return failedOnly ? { ...body, failed_only: true } : body;
 }
 
 export function previewRerun(id: string, rerun: Rerun, signal: AbortSignal): Promise<api.RerunPreview> {
-return request("POST /api/v1/executions/{id}/re_run/preview", { path: { id }, body: bodyOf(rerun), signal });
+  return request("POST /api/v1/executions/{id}/re_run/preview", {
+    path: { id },
+    body: bodyOf(rerun),
+    signal,
+  });
 }
 
 /** Returns path and body of the request that runs an execution again. */
@@ -317,5 +323,5 @@ export function getFilterValues(
 }
 
 export function getFailure(id: string, signal: AbortSignal): Promise<api.FailureSummary> {
-return request("GET /api/v1/executions/{id}/failure", { path: { id }, signal });
+  return request("GET /api/v1/executions/{id}/failure", { path: { id }, signal });
 }

@@ -1045,6 +1045,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/executions/{id}/failure": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the cause, the last lines and the hosts of a failure. They are empty if there is none.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_failure"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/executions/{id}/files": {
         parameters: {
             query?: never;
@@ -1159,6 +1179,26 @@ export interface paths {
          * @description Needs: The permission `execution_view`.
          */
         post: operations["post_executions_id_re_run"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/re_run/preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * List what a re-run would start, and on which hosts.
+         * @description Needs: The permission `execution_view`.
+         */
+        post: operations["post_executions_id_re_run_preview"];
         delete?: never;
         options?: never;
         head?: never;
@@ -4207,6 +4247,16 @@ export interface components {
             roles: string[];
             /** @description The team that owns it. */
             team: string | null;
+            /**
+             * @description Other teams that use it, or to which it is offered.
+             * @default []
+             */
+            other_teams: string[];
+            /**
+             * @description The known users whose request would start now, by whatever right. Empty without RBAC.
+             * @default []
+             */
+            may_run: string[];
             /** @description Reasons why a share may give more or less than expected. */
             warnings: string[];
         };
@@ -4768,6 +4818,7 @@ export interface components {
             ref?: string | null;
             tasks?: string[] | null;
             reset?: string[] | null;
+            failed_only?: boolean | null;
             /** @description Ref of the rule whose unsuccessful run this repeats without changes. */
             rule?: string | null;
         };
@@ -5084,6 +5135,24 @@ export interface components {
         };
         /** @enum {string} */
         ExpressionLanguage: "yaql" | "jinja";
+        FailedHost: {
+            name: string;
+            cause: string | null;
+        };
+        /** @description The cause of a failure, with secrets masked. For a workflow, it describes the first failed task, even a nested one. */
+        FailureSummary: {
+            /** @description One line. */
+            cause: string;
+            /** @description The failed task of the workflow, then that of its child workflow, and so on. */
+            tasks: string[];
+            /** Format: int64 */
+            exit_code: number | null;
+            /** @description The last lines, as a terminal would show them. */
+            stdout: string;
+            stderr: string;
+            /** @description The first 1,000 failed hosts of all tasks and items. The first 20 have their causes. */
+            hosts: components["schemas"]["FailedHost"][];
+        };
         /** @enum {string} */
         FileChangeKind: "added" | "changed" | "removed";
         /** @description A file that differs between a revision and the current one. */
@@ -5736,6 +5805,8 @@ export interface components {
             allowed: boolean;
             /** @description Null if no role gives the permission. */
             reason: components["schemas"]["PermissionReason"] | null;
+            /** @description Says why the user is refused despite a role. */
+            refusal?: string | null;
         };
         /** @description Permissions on one resource, or global permissions. */
         PermissionGrant: {
@@ -6119,6 +6190,20 @@ export interface components {
             dependencies: components["schemas"]["Dependency"][];
             reported_at: string;
         };
+        /** @description The work with which a re-run would begin. */
+        RerunPreview: {
+            starts: components["schemas"]["RerunStart"][];
+            /** @description Tasks that may follow, depending on the results. */
+            later: string[];
+            needs_approval: boolean;
+        };
+        RerunStart: {
+            /** @description The task and its item, as `tasks` spells them. Null if the whole action runs. */
+            task: string | null;
+            action: string;
+            /** @description Empty if it names no hosts, or if they are known only once it runs. */
+            hosts: string[];
+        };
         ResourceChanges: {
             added: components["schemas"]["ChangedResource"][];
             changed: components["schemas"]["ChangedResource"][];
@@ -6208,6 +6293,8 @@ export interface components {
             mail?: components["schemas"]["MailRoute"] | null;
             webhook?: components["schemas"]["WebhookRoute"] | null;
             chat?: components["schemas"]["ChatRoute"] | null;
+            /** @description Combines the messages about many jobs. By default, routes to mail and chats do. */
+            summarize?: boolean | null;
             /** @default [] */
             events: components["schemas"]["RouteEvent"][];
             /**
@@ -7362,6 +7449,8 @@ export interface components {
             /** @default json */
             format: components["schemas"]["WebhookFormat"];
             routing_key?: string | null;
+            /** @description Replaces the format: a mapping that is sent as JSON, or a text. Its strings are templates that can read `message`. */
+            body?: unknown;
             /** @default {} */
             headers: {
                 [key: string]: string;
@@ -7645,6 +7734,8 @@ export type Expectation = components['schemas']['Expectation'];
 export type ExportedPack = components['schemas']['ExportedPack'];
 export type ExportedTest = components['schemas']['ExportedTest'];
 export type ExpressionLanguage = components['schemas']['ExpressionLanguage'];
+export type FailedHost = components['schemas']['FailedHost'];
+export type FailureSummary = components['schemas']['FailureSummary'];
 export type FileChangeKind = components['schemas']['FileChangeKind'];
 export type FileDifference = components['schemas']['FileDifference'];
 export type FileKind = components['schemas']['FileKind'];
@@ -7735,6 +7826,8 @@ export type RegisteredCounts = components['schemas']['RegisteredCounts'];
 export type RegisteredPacks = components['schemas']['RegisteredPacks'];
 export type RejectedDelivery = components['schemas']['RejectedDelivery'];
 export type ReportedNodeState = components['schemas']['ReportedNodeState'];
+export type RerunPreview = components['schemas']['RerunPreview'];
+export type RerunStart = components['schemas']['RerunStart'];
 export type ResourceChanges = components['schemas']['ResourceChanges'];
 export type RevisionCause = components['schemas']['RevisionCause'];
 export type RevokedTokens = components['schemas']['RevokedTokens'];
@@ -10618,6 +10711,28 @@ export interface operations {
             };
         };
     };
+    get_executions_id_failure: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the cause, the last lines and the hosts of a failure. They are empty if there is none. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["FailureSummary"];
+                };
+            };
+        };
+    };
     get_executions_id_files: {
         parameters: {
             query?: {
@@ -10784,10 +10899,12 @@ export interface operations {
                     parameters?: {
                         [key: string]: unknown;
                     } | null;
-                    /** @description Tasks from which a workflow continues. */
+                    /** @description Tasks from which a workflow continues. `a.b` is a task in the workflow that `a` ran, and `a[2]` the third item. */
                     tasks?: string[] | null;
                     /** @description Those of `tasks` whose succeeded items run again too. */
                     reset?: string[] | null;
+                    /** @description Leaves out the hosts and items that have succeeded. Without `tasks`, a workflow continues from all its failures. */
+                    failed_only?: boolean | null;
                     /** @description Values that replace those of the tasks' inputs, by task. */
                     input?: {
                         [key: string]: unknown;
@@ -10814,6 +10931,61 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Execution"];
+                };
+            };
+        };
+    };
+    post_executions_id_re_run_preview: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Values that replace those of the original's parameters. Can't be combined with `tasks`. */
+                    parameters?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description Tasks from which a workflow continues. `a.b` is a task in the workflow that `a` ran, and `a[2]` the third item. */
+                    tasks?: string[] | null;
+                    /** @description Those of `tasks` whose succeeded items run again too. */
+                    reset?: string[] | null;
+                    /** @description Leaves out the hosts and items that have succeeded. Without `tasks`, a workflow continues from all its failures. */
+                    failed_only?: boolean | null;
+                    /** @description Values that replace those of the tasks' inputs, by task. */
+                    input?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description Reason to start even if the action's window is closed. Requires `action_override_window`. */
+                    override_window?: string | null;
+                    /** @description Name of a pool that replaces the original's. */
+                    pool?: string | null;
+                    /** @description The caller by default. Only administrators may name another user. */
+                    user?: string | null;
+                    /**
+                     * Format: uint64
+                     * @description Milliseconds before the earliest start.
+                     */
+                    delay?: number | null;
+                };
+            };
+        };
+        responses: {
+            /** @description List what a re-run would start, and on which hosts. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RerunPreview"];
                 };
             };
         };

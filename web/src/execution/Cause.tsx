@@ -50,7 +50,7 @@ export function Cause(props: Props): ReactNode {
 
 function Failed({ raw, row, path }: Props): ReactNode {
   const { task, outcome, summary, detail } = useFault(path.at(-1) ?? row);
-const hosts = useFailure(row, true)?.hosts.map(host => host.name) ?? [];
+  const hosts = useFailure(row, true)?.hosts.map(host => host.name) ?? [];
   return (
     <section className="cause" data-group="failed" aria-label="Cause">
       <h2>
@@ -61,7 +61,11 @@ const hosts = useFailure(row, true)?.hosts.map(host => host.name) ?? [];
       </h2>
       {summary && <p className="cause-text">{summary}</p>}
       {detail && <pre>{detail}</pre>}
-{hosts.length > 1 && <p>{hosts.length} hosts failed: {hosts.join(", ")}</p>}
+      {hosts.length > 1 && (
+        <p>
+          {hosts.length} hosts failed: {hosts.join(", ")}
+        </p>
+      )}
       <div className="cause-end">
         <RerunFrom raw={raw} path={path} isMain />
         <SinceSuccess raw={raw} row={row} />

@@ -209,7 +209,11 @@ function Actions({ raw, row, awaitsResponse }: Props): ReactNode {
         <RerunDialog
           id={row.id}
           rerun={{}}
-ofFailures={row.status !== "succeeded" && !row.isWorkflow && raw.hosts?.length ? { failedOnly: true } : undefined}
+          ofFailures={
+            row.status !== "succeeded" && !row.isWorkflow && raw.hosts?.length
+              ? { failedOnly: true }
+              : undefined
+          }
           title={`Re-run ${row.action}?`}
           onClose={() => setRerunning(false)}
         >

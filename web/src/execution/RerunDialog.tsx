@@ -24,11 +24,11 @@ interface Props {
 
 /** Asks for confirmation, re-runs an execution and opens the new one. */
 export function RerunDialog(props: Props): ReactNode {
-const { id, ofFailures, prefersFailures = false, title, warning, children, onClose } = props;
-const [isFailedOnly, setFailedOnly] = useState(prefersFailures);
-const rerun = isFailedOnly && ofFailures ? ofFailures : props.rerun;
-// A node without previews would ignore the choice, and run everything.
-const isUnconfirmed = !useRerunPreview(id, rerun).isSuccess && rerun === ofFailures;
+  const { id, ofFailures, prefersFailures = false, title, warning, children, onClose } = props;
+  const [isFailedOnly, setFailedOnly] = useState(prefersFailures);
+  const rerun = isFailedOnly && ofFailures ? ofFailures : props.rerun;
+  // A node without previews would ignore the choice, and run everything.
+  const isUnconfirmed = !useRerunPreview(id, rerun).isSuccess && rerun === ofFailures;
   const navigate = useNavigate();
   // A double click runs it once.
   const [key, setKey] = useState(randomName);
@@ -49,8 +49,17 @@ const isUnconfirmed = !useRerunPreview(id, rerun).isSuccess && rerun === ofFailu
       onClose={onClose}
     >
       <p>{rerun === ofFailures ? "Each host and item continues from its own failure." : children}</p>
-{ofFailures && (<label><input type="checkbox" checked={isFailedOnly} onChange={event => setFailedOnly(event.target.checked)} /> Failed hosts only</label>)}
-<RerunPreview id={id} rerun={rerun} />
+      {ofFailures && (
+        <label>
+          <input
+            type="checkbox"
+            checked={isFailedOnly}
+            onChange={event => setFailedOnly(event.target.checked)}
+          />{" "}
+          Failed hosts only
+        </label>
+      )}
+      <RerunPreview id={id} rerun={rerun} />
       <RerunWarning text={warning} />
     </Confirm>,
     document.body,

@@ -25,10 +25,12 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
   const root = rowOfExecution(raw);
   const last = path.at(-1);
   const isOrquesta = raw.action?.runner_type === "orquesta" && !isOlder;
-// The banner stands for all failures, and a selected task only for its own item.
-const namesItems = isOrquesta && !isMain;
-const names = path.flatMap(row => row.task ?? []);
-const task = names.map(({ name, item }) => (namesItems && item != null ? `${name}[${item}]` : name)).join(".");
+  // The banner stands for all failures, and a selected task only for its own item.
+  const namesItems = isOrquesta && !isMain;
+  const names = path.flatMap(row => row.task ?? []);
+  const task = names
+    .map(({ name, item }) => (namesItems && item != null ? `${name}[${item}]` : name))
+    .join(".");
   const hasItems = last?.task?.item != null && !namesItems;
   const permissions = useActionPermissions(root.action);
   const canEdit = useCanEdit(root.action);
@@ -62,9 +64,13 @@ const task = names.map(({ name, item }) => (namesItems && item != null ? `${name
           id={root.id}
           warning={warning}
           rerun={{ tasks: [task], onlyFailedItems: hasItems }}
-          ofFailures={isOrquesta && last.status !== "succeeded" ? { tasks: isMain ? undefined : [task], failedOnly: true } : undefined}
-prefersFailures
-title={`Re-run ${root.action} from ${task.replaceAll(".", " › ")}?`}
+          ofFailures={
+            isOrquesta && last.status !== "succeeded"
+              ? { tasks: isMain ? undefined : [task], failedOnly: true }
+              : undefined
+          }
+          prefersFailures
+          title={`Re-run ${root.action} from ${task.replaceAll(".", " › ")}?`}
           onClose={() => setOpen(false)}
         >
           {hasItems ? "The failed items of this task run" : "This task runs"} again with the same input, and

@@ -7,21 +7,33 @@ import { Skeleton } from "../ui/Notice.tsx";
 const MAX_LISTED = 20;
 
 export function useRerunPreview(id: string, rerun: Rerun) {
-return useQuery({ queryKey: ["rerun preview", id, rerun], queryFn: ({ signal }) => previewRerun(id, rerun, signal), retry: false, gcTime: 0 });
+  return useQuery({
+    queryKey: ["rerun preview", id, rerun],
+    queryFn: ({ signal }) => previewRerun(id, rerun, signal),
+    retry: false,
+    gcTime: 0,
+  });
 }
 
 /** Lists what a re-run starts, and where. */
 export function RerunPreview({ id, rerun }: { id: string; rerun: Rerun }): ReactNode {
-const { data, error } = useRerunPreview(id, rerun);
-if (error) return <p>Can't list what will run: {error.message}</p>;
-if (!data) return <Skeleton />;
-const more = data.starts.length - MAX_LISTED;
-return (<>
-<ul aria-label="Will run">
-{data.starts.slice(0, MAX_LISTED).map(({ task, action, hosts }) => (<li key={task ?? action}><code>{task ?? action}</code>{hosts.length > 0 && ` on ${hosts.join(", ")}`}</li>))}
-{more > 0 && <li>and {more} more</li>}
-</ul>
-{data.later.length > 0 && <p>Tasks that may follow: {data.later.join(", ")}</p>}
-{data.needs_approval && <p>The re-run needs a new approval.</p>}
-</>);
+  const { data, error } = useRerunPreview(id, rerun);
+  if (error) return <p>Can't list what will run: {error.message}</p>;
+  if (!data) return <Skeleton />;
+  const more = data.starts.length - MAX_LISTED;
+  return (
+    <>
+      <ul aria-label="Will run">
+        {data.starts.slice(0, MAX_LISTED).map(({ task, action, hosts }) => (
+          <li key={task ?? action}>
+            <code>{task ?? action}</code>
+            {hosts.length > 0 && ` on ${hosts.join(", ")}`}
+          </li>
+        ))}
+        {more > 0 && <li>and {more} more</li>}
+      </ul>
+      {data.later.length > 0 && <p>Tasks that may follow: {data.later.join(", ")}</p>}
+      {data.needs_approval && <p>The re-run needs a new approval.</p>}
+    </>
+  );
 }

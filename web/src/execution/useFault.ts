@@ -23,7 +23,11 @@ const MAX_LINES = 20;
 
 /** Reads the node's summary of a failure, which covers results of any size, and all tasks of a workflow. */
 export function useFailure(row: Row, enabled: boolean) {
-return useQuery({ queryKey: ["failure", row.id], queryFn: ({ signal }) => getFailure(row.id, signal), enabled: !useSession().isOlder && enabled }).data;
+  return useQuery({
+    queryKey: ["failure", row.id],
+    queryFn: ({ signal }) => getFailure(row.id, signal),
+    enabled: !useSession().isOlder && enabled,
+  }).data;
 }
 
 /** Reads from its result why an execution failed. */
@@ -31,15 +35,19 @@ export function useFault(row: Row): ShownFault {
   const result = useQuery(resultQuery(row.id, row.status));
   const fault = faultOf(result.data);
   const failure = useFailure(row, !result.isPending && !result.data);
-const isCommand = fault?.origin === "fail command";
+  const isCommand = fault?.origin === "fail command";
   const workflow = useQuery({ ...workflowQuery(row.id, useSession().isOlder), enabled: isCommand });
   const caller = isCommand ? findFailCaller(workflow.data?.tasks ?? [])?.name : undefined;
   const missing = result.isPending ? "" : `${wordFor(row.status)} without an error message.`;
   const summary = shortenPackPaths(fault?.summary ?? (failure?.cause || missing));
-  const detail = shortenPackPaths(fault?.detail?.split("\n").slice(-MAX_LINES).join("\n") ?? (failure?.stderr || failure?.stdout || ""));
+  const detail = shortenPackPaths(
+    fault?.detail?.split("\n").slice(-MAX_LINES).join("\n") ?? (failure?.stderr || failure?.stdout || ""),
+  );
   return {
     task: caller ?? (row.isWorkflow ? fault?.path.join(" › ") || undefined : undefined),
-    outcome: caller ? "ran the fail command" : outcomeOf(row, fault, fault ? fault.exitCode : failure?.exit_code),
+    outcome: caller
+      ? "ran the fail command"
+      : outcomeOf(row, fault, fault ? fault.exitCode : failure?.exit_code),
     summary,
     detail: detail && detail.trim() !== summary ? detail : null,
   };

@@ -49,7 +49,7 @@ export function RerunPage(): ReactNode {
         <h1>{task ? `Re-run from ${task.replaceAll(".", " › ")}` : `Re-run ${name}`}</h1>
         {task && <Following id={id} task={task} />}
         {task && <Starts id={id} task={task} />}
-<RerunWarning text={warning} />
+        <RerunWarning text={warning} />
       </header>
       <Form id={id} task={task} source={source.data} action={action.data} />
     </div>
@@ -57,9 +57,9 @@ export function RerunPage(): ReactNode {
 }
 
 function Starts({ id, task }: { id: string; task: string }): ReactNode {
-const { data } = useRerunPreview(id, { tasks: [task], onlyFailedItems: true });
-const hosts = [...new Set(data?.starts.flatMap(start => start.hosts))];
-return hosts.length > 0 && <p>Unless you change them, the hosts are {hosts.join(", ")}.</p>;
+  const { data } = useRerunPreview(id, { tasks: [task], onlyFailedItems: true });
+  const hosts = [...new Set(data?.starts.flatMap(start => start.hosts))];
+  return hosts.length > 0 && <p>Unless you change them, the hosts are {hosts.join(", ")}.</p>;
 }
 
 /** Says what runs after the task. */
