@@ -118,10 +118,19 @@ fn of_hosts(result: &Value, depth: usize) -> Option<String> {
     let mut failed = result.as_object()?.iter().filter(|(_, outcome)| outcome["failed"] == true);
     let (host, outcome) = failed.next()?;
     let line = line_below(outcome, depth + 1)?;
-    Some(match failed.count() {
-        0 => format!("{host}: {line}"),
-        others => format!("{host} and {others} more: {line}"),
-    })
+    let others = Vec::from_iter(failed.map(|(_, outcome)| line_below(outcome, depth + 1)));
+    Some(hosts_line(host, &line, &others))
+}
+
+/// Returns a host's cause, and counts the other failed hosts by whether they share it.
+fn hosts_line(host: &str, cause: &str, others: &[Option<String>]) -> String {
+    let alike = others.iter().filter(|other| other.as_deref() == Some(cause)).count();
+    let line = if alike == 0 { format!("{host}: {cause}") } else { format!("{host} and {alike} more: {cause}") };
+    match others.len() - alike {
+        0 => line,
+        1 => format!("{line} (another host failed too)"),
+        count => format!("{line} ({count} other hosts failed too)"),
+    }
 }
 
 #[cfg(test)]
@@ -142,6 +151,10 @@ mod tests {
         ]});
         for (result, expected) in [
             (nested, Some("no")),
+            (
+                json!({"a": {"failed": true, "stderr": "full"}, "b": {"failed": true, "stderr": "down"}}),
+                Some("a: full (another host failed too)"),
+            ),
             (
                 json!({"errors": [{"task_id": "fail", "message": SEE_RESULT}]}),
                 Some("A transition ran the command fail."),
