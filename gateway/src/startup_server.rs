@@ -106,7 +106,7 @@ mod tests {
     #[async_trait]
     impl Readiness for Waits {
         async fn check(&self) -> Vec<Dependency> {
-            vec![Dependency { name: "store".to_owned(), ready: false, detail: "no server".to_owned() }]
+            vec![Dependency { name: "store".to_owned(), ready: false, detail: "no server".to_owned(), warning: None }]
         }
     }
 

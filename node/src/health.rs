@@ -21,6 +21,7 @@ use workflow_state::WorkflowState;
 use crate::cluster::fences::FencedOff;
 use crate::fingerprints::Fingerprints;
 use crate::membership::Membership;
+use crate::upkeep::warnings::Warnings;
 
 /// Name of the line that is present only while the node starts or stops.
 pub const NODE_LINE: &str = "node";
@@ -58,6 +59,7 @@ pub struct NodeReadiness {
     /// Time of this node's cordon.
     pub cordon: watch::Sender<Option<Timestamp>>,
     pub fenced_off: Arc<FencedOff>,
+    pub warnings: Warnings,
     started: CancellationToken,
     stopping: AtomicBool,
     /// The store was unavailable at the last check.
@@ -91,6 +93,7 @@ impl NodeReadiness {
             runners: OnceLock::new(),
             cordon: watch::Sender::default(),
             fenced_off: Arc::default(),
+            warnings: Warnings::default(),
             started: CancellationToken::new(),
             stopping: AtomicBool::new(false),
             is_store_down: AtomicBool::new(false),
@@ -164,7 +167,8 @@ impl NodeReadiness {
         let mut lines: Vec<Dependency> = states.map(|(name, state)| line(name, state)).into();
         // The others are for information only: another node may have the timers duty, and most packs don't need the
         // base packages.
-        let mut note = |name: &str, detail| lines.push(Dependency { name: name.to_owned(), ready: true, detail });
+        let mut note =
+            |name: &str, detail| lines.push(Dependency { name: name.to_owned(), ready: true, detail, warning: None });
         if let Some(stats) = self.timers.get() {
             let late = stats.read();
             let detail = format!(
@@ -196,6 +200,7 @@ impl NodeReadiness {
         if let Some(limits) = self.unenforced_limits.get() {
             note("limits", limits.clone());
         }
+        lines.extend(self.warnings.health_lines());
         lines
     }
 }
@@ -216,7 +221,7 @@ fn line(name: &str, state: State) -> Dependency {
         State::Failed(error) => (false, error),
         State::Late => (false, format!("no answer within {CHECK_TIMEOUT:?}")),
     };
-    Dependency { name: name.to_owned(), ready, detail }
+    Dependency { name: name.to_owned(), ready, detail, warning: None }
 }
 
 #[async_trait]

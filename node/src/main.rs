@@ -41,6 +41,7 @@ mod start_guards;
 mod startup;
 mod system_packs;
 mod telemetry;
+mod upkeep;
 mod web_url;
 mod workflow_convert;
 

@@ -49,6 +49,7 @@ use crate::node_state::report_node_state;
 use crate::public_names::PublicNames;
 use crate::rbac_switch;
 use crate::telemetry::Telemetry;
+use crate::upkeep::certificates;
 
 pub struct RoleContext<'a> {
     pub config: &'a Config,
@@ -227,6 +228,7 @@ impl Roles {
             start_sensors(wiring, python, &mut roles);
         }
         follow_rbac_switch(wiring, &mut roles);
+        start_upkeep(wiring, &mut roles);
         let chat = start_chat(wiring, &mut roles)?;
         if let Some(ownership) = ownership {
             let cancel = roles.after.cancel.clone();
@@ -303,6 +305,16 @@ impl Roles {
 
 /// Timeout for stopping roles without long-running work.
 const ROLE_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
+
+fn start_upkeep(wiring: &RoleContext<'_>, roles: &mut Roles) {
+    let RoleContext { config, services, membership, readiness, .. } = *wiring;
+    let warnings = || readiness.warnings.clone();
+    roles.turns.run_until_stopped("warnings", warnings().report(services.clone(), config.node_name()));
+    let (own, others) = (config.listen.certificate.clone(), config.node.watched_certificates.clone());
+    roles
+        .turns
+        .run_until_stopped("certificates", certificates::watch(membership.group.clone(), own, others, warnings()));
+}
 
 /// Watches a switch that other nodes can turn on.
 fn follow_rbac_switch(wiring: &RoleContext<'_>, roles: &mut Roles) {

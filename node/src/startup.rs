@@ -27,8 +27,12 @@ pub struct StartupStatus {
 impl StartupStatus {
     /// Creates a report with these lines, all not ready, in this order.
     pub fn new(names: &[&str]) -> Arc<Self> {
-        let waiting =
-            |name: &&str| Dependency { name: (*name).to_owned(), ready: false, detail: "connecting".to_owned() };
+        let waiting = |name: &&str| Dependency {
+            name: (*name).to_owned(),
+            ready: false,
+            detail: "connecting".to_owned(),
+            warning: None,
+        };
         Arc::new(Self { lines: Arc::new(Mutex::new(names.iter().map(waiting).collect())), checks: Mutex::default() })
     }
 
@@ -84,7 +88,7 @@ fn set_line(lines: &mut [Dependency], name: &str, state: Result<(), String>) {
 impl Readiness for StartupStatus {
     async fn check(&self) -> Vec<Dependency> {
         let mut lines = self.dependencies();
-        lines.push(Dependency { name: "node".to_owned(), ready: false, detail: "starting".to_owned() });
+        lines.push(Dependency { name: "node".to_owned(), ready: false, detail: "starting".to_owned(), warning: None });
         lines
     }
 }

@@ -117,4 +117,5 @@ collections! {
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, OutboxMessage, SecondFactorUse, BulkOperation,
     execution::wait::KeptSignal, FileLink, StoredFile,
     RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool, RbacSwitch, RedundancyRecord,
+    cluster::node_warning::ReportedWarning,
 }

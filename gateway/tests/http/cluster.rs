@@ -107,7 +107,12 @@ async fn nodes_tell_how_they_are() {
         running: 3,
         slots: 60,
         cordoned_at: None,
-        dependencies: vec![Dependency { name: "bus".to_owned(), ready: false, detail: "gone".to_owned() }],
+        dependencies: vec![Dependency {
+            name: "bus".to_owned(),
+            ready: false,
+            detail: "gone".to_owned(),
+            warning: None,
+        }],
         reported_at: server.now(),
     };
     for node in ["n1", "n2"] {
@@ -155,7 +160,7 @@ struct Switch {
 impl Readiness for Switch {
     async fn check(&self) -> Vec<Dependency> {
         let ready = !self.away.load(Ordering::Relaxed);
-        vec![Dependency { name: "store".to_owned(), ready, detail: String::new() }]
+        vec![Dependency { name: "store".to_owned(), ready, detail: String::new(), warning: None }]
     }
 
     fn refusal(&self) -> Option<String> {

@@ -53,6 +53,7 @@ impl Readiness for PortsReady {
             name: name.to_owned(),
             ready: state.is_ok(),
             detail: state.err().unwrap_or_else(|| "ok".to_owned()),
+            warning: None,
         };
         let store = self.0.store.health_check().await.map_err(|error| error.to_string());
         let bus = self.0.bus.health_check().await.map_err(|error| error.to_string());

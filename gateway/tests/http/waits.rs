@@ -93,7 +93,12 @@ struct Down(parking_lot::Mutex<&'static str>);
 #[async_trait::async_trait]
 impl gateway::Readiness for Down {
     async fn check(&self) -> Vec<model::Dependency> {
-        let down = |name: &str| model::Dependency { name: name.to_owned(), ready: false, detail: String::new() };
+        let down = |name: &str| model::Dependency {
+            name: name.to_owned(),
+            ready: false,
+            detail: String::new(),
+            warning: None,
+        };
         self.0.lock().split_whitespace().map(down).collect()
     }
 }

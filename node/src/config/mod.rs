@@ -139,6 +139,8 @@ pub struct Node {
     /// Time that a stopping node still serves requests while it reports that it isn't ready, so that a load balancer
     /// removes it before its ports close. It should be longer than the health check's interval times its attempts.
     pub stop_delay: ConfigDuration,
+    /// Directory with further certificates of whose expiry the node warns.
+    pub watched_certificates: PathBuf,
 }
 
 impl Node {

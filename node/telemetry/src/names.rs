@@ -145,6 +145,11 @@ const METRICS: &[Metric] = &[
     ),
     gauge("squall_mounted_file_errors", &[], "Mounted files and directories that the node can't apply."),
     gauge("squall_node_cordoned", &[], "1 while the node is cordoned, else 0."),
+    gauge(
+        "squall_node_warning",
+        &["topic"],
+        "1 while the node needs an operator, by topic (disk, certificates, restart).",
+    ),
     counter("squall_permits_recovered_total", &[], "Permits of concurrency policies that recovery released."),
     gauge(
         "squall_policy_waiters",

@@ -31,12 +31,15 @@ export function HealthSummary(): ReactNode {
   if (problems.length === 0) return isKnown && <p className="all-well">The cluster is healthy.</p>;
   return (
     <ul className="problems" aria-label="Problems">
-      {problems.map(({ title, help, hasAbandoned, isWarning }) => (
+      {problems.map(({ title, help, hasAbandoned, executions, isWarning }) => (
         <li key={title} data-warning={isWarning}>
           <b>{title}</b>
           <p>
             {help}
-            {hasAbandoned && (
+            {executions?.map(id => (
+<span key={id}>{" "}<Link to="/executions/$id" params={{ id }}>{id}</Link></span>
+))}
+{hasAbandoned && (
               <>
                 {" "}
                 <Link to="/executions" search={{ status: "abandoned" }}>

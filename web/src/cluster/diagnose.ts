@@ -16,6 +16,8 @@ export interface Problem {
   help: string;
   /** Executions were lost with a node. */
   hasAbandoned?: boolean;
+  /** Ids of the executions that cause it. */
+  executions?: string[];
   /** Work is unaffected. */
   isWarning?: boolean;
 }
@@ -86,6 +88,8 @@ export function diagnose(
     ...(status ? groupProblems(status) : []),
     ...nodes.flatMap(node => nodeProblems(node, now)),
     ...(redundancy ? redundancyProblems(redundancy) : []),
+    ...warnings(status?.node ?? "this node", health?.dependencies),
+    ...nodes.filter(node => node.is_up && node.name !== status?.node).flatMap(node => warnings(node.name, node.state?.dependencies)),
     ...cordonProblems(nodes),
     ...(stalled.length > 0 ? stalled.map(stalledPool) : workProblems(work, now)),
   ];
@@ -112,6 +116,12 @@ function missingDependencies(
     const [title, help] = DEPENDENCIES[name] ?? [`${name} is unavailable`, ""];
     return { title: `${title} (${[...on].join(", ")}: ${detail})`, help };
   });
+}
+
+function warnings(node: string, dependencies: Health["dependencies"] = []): Problem[] {
+  return dependencies.flatMap(({ warning }) =>
+    warning ? [{ title: `${warning.title} on ${node}`, help: warning.text, executions: warning.executions, isWarning: true }] : [],
+  );
 }
 
 function noMajority({ node, members, trouble }: ClusterStatus): Problem {

@@ -56,6 +56,8 @@ export function Health(): ReactNode {
     const draining = status?.sessions.find(session => session.draining);
     if (draining) return ["waiting", `${draining.node} is in maintenance`];
     if (stalled) return ["failed", `Pool ${stalled.name} has no runners`];
+    const warning = data?.dependencies.find(dependency => dependency.warning)?.warning;
+    if (warning) return ["waiting", warning.title];
     if (redundancy?.state === "lost") return ["waiting", "Redundancy lost"];
     return ["done", "Healthy"];
   };

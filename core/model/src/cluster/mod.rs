@@ -6,6 +6,7 @@ pub mod garbage_clock;
 pub mod members;
 pub mod node_report;
 pub mod node_state;
+pub mod node_warning;
 pub(crate) mod pool;
 pub(crate) mod recovery_attempt;
 pub mod redundancy;

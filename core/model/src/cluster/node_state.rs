@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::node_warning::NodeWarning;
 use crate::resource::id::Id;
 use crate::resource::resource;
 use crate::time::Timestamp;
@@ -14,6 +15,8 @@ pub struct Dependency {
     pub ready: bool,
     /// Why it isn't ready, or a short fact about it.
     pub detail: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<NodeWarning>,
 }
 
 /// A node's state. It is stored when it changes, and at least once in [`NodeState::MAX_AGE`].

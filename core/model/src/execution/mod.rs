@@ -215,6 +215,15 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 impl Execution {
+    /// Names the action for people, with the workflow or rule that it belongs to.
+    pub fn label(&self) -> String {
+        match (&self.root_action, &self.cause) {
+            (Some(workflow), _) => format!("{} in the workflow {workflow}", self.action),
+            (None, Some(cause)) => format!("{} of the rule {}", self.action, cause.rule_ref),
+            (None, None) => self.action.clone(),
+        }
+    }
+
     /// Returns the id of the execution's live action, which clients of StackStorm expect.
     pub fn liveaction_of(execution: Id) -> Id {
         Id::derive("liveaction", execution.time(), &[&execution.to_string()])

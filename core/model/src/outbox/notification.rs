@@ -15,6 +15,8 @@ named_enum! {
         Rejected = "rejected",
         /// The cluster can't lose another machine.
         Redundancy = "redundancy",
+        /// A node needs an operator.
+        Node = "node",
         /// A message of `core.notify`.
         Message = "message",
         Test = "test",

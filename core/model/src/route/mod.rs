@@ -118,7 +118,11 @@ impl Route {
     }
 
     pub fn summarizes(&self) -> bool {
-        self.summarize.unwrap_or(!matches!(self.format(), Some(WebhookFormat::Json | WebhookFormat::Pagerduty)))
+        self.summarize.unwrap_or(self.is_read_by_people())
+    }
+
+    pub const fn is_read_by_people(&self) -> bool {
+        !matches!(self.format(), Some(WebhookFormat::Json | WebhookFormat::Pagerduty))
     }
 }
 
@@ -135,6 +139,7 @@ named_enum! {
         Late = "late",
         Approval = "approval",
         Redundancy = "redundancy",
+        Node = "node",
     }
 }
 

@@ -11,12 +11,12 @@ use crate::action_users::ActionUsers;
 use crate::cluster::store_owner::refusal_file;
 use crate::config::{Config, Role};
 use crate::data_dir::DataDir;
+use crate::upkeep::certificates;
 use crate::{membership, start_guards};
 
 /// Free space in MiB below which a warning is due, and a failure.
 const LOW_DISK_MIB: u64 = 1_024;
 const FULL_DISK_MIB: u64 = 64;
-const CERTIFICATE_WARNING_DAYS: u64 = 30;
 
 pub(super) fn check_data_dir(dir: &Path) -> Vec<Finding> {
     let mut findings = vec![match statvfs(dir) {
@@ -119,7 +119,7 @@ fn judge_expiry(expiry: Option<SystemTime>, now: SystemTime) -> Finding {
     match expiry.map(|expiry| expiry.duration_since(now).map(|left| left.as_secs() / 86_400)) {
         None => Finding::ok("certificates", "they don't expire"),
         Some(Err(_)) => Finding::failure("certificates", "one has expired", advice),
-        Some(Ok(days @ ..CERTIFICATE_WARNING_DAYS)) => {
+        Some(Ok(days @ ..certificates::WARNING_DAYS)) => {
             Finding::warning("certificates", format!("one expires in {days} days"), advice)
         }
         Some(Ok(days)) => Finding::ok("certificates", format!("valid for {days} more days")),

@@ -107,7 +107,7 @@ fn check_webhook(webhook: &WebhookRoute) -> Result<()> {
 }
 
 fn check_selection(route: &Route) -> Result<()> {
-    let problems = [RouteEvent::Failed, RouteEvent::Late, RouteEvent::Redundancy];
+    let problems = [RouteEvent::Failed, RouteEvent::Late, RouteEvent::Redundancy, RouteEvent::Node];
     if route.reports(RouteEvent::Recovered) && !problems.into_iter().any(|event| route.reports(event)) {
         return Err(invalid("events", "can have recovered only together with failed, late or redundancy"));
     }

@@ -362,6 +362,9 @@ impl<'a> PackRegistration<'a> {
                 }
                 PackResource::Route(route) => {
                     services.require(Feature::ROUTES)?;
+                    if route.reports(model::route::RouteEvent::Node) {
+                        services.require(Feature::NODE_WARNINGS)?;
+                    }
                     if matches!(&route.destination, model::route::RouteDestination::Webhook(hook) if hook.body.is_some())
                     {
                         services.require(Feature::ROUTE_BODIES)?;

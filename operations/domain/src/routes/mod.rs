@@ -7,6 +7,7 @@ pub(crate) mod audience;
 mod destination;
 pub(crate) mod incidents;
 pub(crate) mod messages;
+pub mod node_warnings;
 pub(crate) mod redundancy;
 mod sending;
 

@@ -21,7 +21,7 @@ pub fn body(message: &OutboxMessage, route: &RouteMessage, routing_key: &str) ->
             return json!({"routing_key": routing_key, "event_action": "resolve", "dedup_key": key});
         }
         NotificationKind::Failed | NotificationKind::Message => "error",
-        NotificationKind::Late | NotificationKind::Redundancy => "warning",
+        NotificationKind::Late | NotificationKind::Redundancy | NotificationKind::Node => "warning",
         NotificationKind::Approval | NotificationKind::Test => "info",
     };
     let mut details = Object::from_iter([("Text".to_owned(), json!(shorten(&notification.text, MAX_TEXT_BYTES)))]);

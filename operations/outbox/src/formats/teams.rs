@@ -12,7 +12,7 @@ const MAX_BLOCKS: usize = 40;
 pub fn body(notification: &Notification) -> Value {
     let color = match notification.kind {
         NotificationKind::Failed => "attention",
-        NotificationKind::Late | NotificationKind::Redundancy => "warning",
+        NotificationKind::Late | NotificationKind::Redundancy | NotificationKind::Node => "warning",
         NotificationKind::Recovered => "good",
         NotificationKind::Approval
         | NotificationKind::Rejected

@@ -1,0 +1,4 @@
+//! Tasks with which a node looks after itself, and tells people when it needs them.
+
+pub mod certificates;
+pub mod warnings;
