@@ -48,6 +48,9 @@ _raw:
 AUTHORITY_NAMES = {"servers": "Authority of Squall's servers", "loadbalancer": "Authority of Squall's load balancers"}
 AUTHORITY_VALIDITY = timedelta(days=30 * 365)
 SERVER_VALIDITY = timedelta(days=10 * 365)
+# Safari and iOS refuse a certificate that is valid for more than 825 days.
+BROWSER_VALIDITY = timedelta(days=820)
+RENEWAL_PERIOD = timedelta(days=180)
 CLOCK_SKEW = timedelta(days=1)
 
 
@@ -104,12 +107,19 @@ def alternative_name(address):
         return x509.DNSName(address)
 
 
-def server_certificate(addresses, authority):
+def server_certificate(addresses, authority, validity=SERVER_VALIDITY):
     key = new_key()
     names = x509.SubjectAlternativeName([alternative_name(address) for address in addresses])
     # Members are also each other's clients.
     usage = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH])
-    return sign(addresses[0], key, authority, SERVER_VALIDITY, [(names, False), (usage, False)]) + private_text(key)
+    return sign(addresses[0], key, authority, validity, [(names, False), (usage, False)]) + private_text(key)
+
+
+def expires_soon(text):
+    certificate = x509.load_pem_x509_certificate(text)
+    # Older versions of the library have only the time without a zone.
+    end = getattr(certificate, "not_valid_after_utc", None) or certificate.not_valid_after.replace(tzinfo=timezone.utc)
+    return end - datetime.now(timezone.utc) < RENEWAL_PERIOD
 
 
 def ssh_key():
@@ -150,7 +160,7 @@ class LookupModule(LookupBase):
             "loadbalancer_authority": ("loadbalancer/ca.pem", lambda: authority_certificate(authority("loadbalancer"))),
             "loadbalancer": (
                 f"loadbalancer/issued/{digest}.pem",
-                lambda: server_certificate(addresses, authority("loadbalancer")),
+                lambda: server_certificate(addresses, authority("loadbalancer"), BROWSER_VALIDITY),
             ),
             "ssh": ("ssh-key", ssh_key),
         }[kind]
@@ -159,6 +169,9 @@ class LookupModule(LookupBase):
         lock = os.open(directory, os.O_RDONLY)
         try:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            return [self.kept(f"{directory}/{name}", create).decode()]
+            path = f"{directory}/{name}"
+            if kind == "loadbalancer" and expires_soon(self.kept(path, create)):
+                os.remove(path)
+            return [self.kept(path, create).decode()]
         finally:
             os.close(lock)

@@ -51,3 +51,28 @@
           trust {{ squall_secrets_dir }}/loadbalancer/ca.pem too, then run renew_certificates with
           -e loadbalancer_replace_certificate=true.
       when: loadbalancer_keeps_certificate and groups['loadbalancer'] | default([]) | length > 1
+
+- name: Read the certificate without its key
+  ansible.builtin.command:
+    argv: [openssl, x509, -in, "{{ loadbalancer_certificate }}"]
+  register: loadbalancer_public_certificate
+  changed_when: false
+
+- name: Create the directory of certificates that a node watches
+  ansible.builtin.file:
+    path: /etc/squall/watched-certificates
+    state: directory
+    mode: "0755"
+  delegate_to: "{{ item }}"
+  loop: "{{ (groups['squall'] | default([]))[:1] }}"
+  ignore_unreachable: true
+
+- name: Let a node warn before the certificate expires
+  ansible.builtin.copy:
+    content: "{{ loadbalancer_public_certificate.stdout }}\n"
+    dest: /etc/squall/watched-certificates/loadbalancer-{{ inventory_hostname }}.pem
+    mode: "0644"
+  delegate_to: "{{ item }}"
+  loop: "{{ (groups['squall'] | default([]))[:1] }}"
+  ignore_unreachable: true
+  when: not ansible_check_mode
