@@ -29,6 +29,7 @@ mod public_names;
 mod rbac;
 mod rbac_switch;
 mod rbac_warnings;
+mod restart;
 mod roles;
 mod rule_test;
 mod run;
@@ -57,7 +58,8 @@ use crate::args::{Arguments, Command, DevArguments, Overrides, PackCommand, Rule
 use crate::command::ExitError;
 use crate::config::{Config, Listen};
 use crate::pack_watch::WatchedPack;
-use crate::run::RunOptions;
+use crate::restart::Program;
+use crate::run::{Ending, RunOptions};
 
 /// Number of tasks that a busy thread runs before it looks for those that other threads woke. By default it looks about
 /// every 200 microseconds. The database's thread wakes the store's writer several times in each transaction, and all
@@ -99,10 +101,13 @@ fn start(arguments: Arguments) -> Result<()> {
         Command::Schema(schema) => schema_export::run(&schema),
         Command::Dev(dev) => {
             let watch = dev.watch.iter().map(|directory| WatchedPack::open(directory)).collect::<Result<_>>()?;
-            run_node(dev_config(&dev)?, dev.overrides, RunOptions { greet: true, demo: dev.demo, watch })
+            let program = Program { config: dev.config.clone() };
+            run_node(dev_config(&dev)?, dev.overrides, RunOptions { greet: true, demo: dev.demo, watch, program })
         }
         Command::Server(server) => {
-            run_node(config::load(Some(&server.config))?, server.overrides, RunOptions::default())
+            let options =
+                RunOptions { program: Program { config: Some(server.config.clone()) }, ..RunOptions::default() };
+            run_node(config::load(Some(&server.config))?, server.overrides, options)
         }
     }
 }
@@ -128,7 +133,10 @@ fn run_node(mut config: Config, overrides: Overrides, extras: RunOptions) -> Res
     let root = config.node.data_dir.clone();
     let outcome = runtime.block_on(run::run(config, extras));
     runtime.shutdown_timeout(Duration::from_secs(2));
-    outcome.map_err(|error| data_dir::explain_denied_access(error, &root, nix::unistd::geteuid().as_raw()))
+    match outcome.map_err(|error| data_dir::explain_denied_access(error, &root, nix::unistd::geteuid().as_raw()))? {
+        Ending::Stop => Ok(()),
+        Ending::Restart => Program::start_again(),
+    }
 }
 
 fn dev_config(dev: &DevArguments) -> Result<Config> {

@@ -31,6 +31,7 @@ use crate::mounted::MountedFiles;
 use crate::node_report::publish_node_report;
 use crate::pack_watch::{self, WatchedPack};
 use crate::public_names::PublicNames;
+use crate::restart::{Program, Restarts};
 use crate::roles::{RoleContext, Roles};
 use crate::secrets::{self, Secrets};
 use crate::servers::{self, Opened};
@@ -49,10 +50,18 @@ pub struct RunOptions {
     pub demo: bool,
     /// Packs to register whenever their files change.
     pub watch: Vec<WatchedPack>,
+    pub program: Program,
+}
+
+/// The reason why a node has stopped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Ending {
+    Stop,
+    Restart,
 }
 
 /// Runs a node until it is told to stop. Everything that it started has ended when this returns.
-pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
+pub async fn run(mut config: Config, extras: RunOptions) -> Result<Ending> {
     config.telemetry = config.located(config.telemetry.with_secrets())?;
     config.limits.apply();
     let stop = signals::stop_requested()?;
@@ -71,7 +80,7 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
         prepared = prepare(&config, web_url, rbac_obstacle, &board) => prepared?,
         () = stop.cancelled() => {
             tracing::info!("stopped during startup");
-            return Ok(());
+            return Ok(Ending::Stop);
         }
     };
     let NodeResources {
@@ -126,6 +135,7 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
     };
     stop.run_until_cancelled(begin).await;
     let has_demo = extras.demo && console::register_demo(&services).await;
+    let mut restarts = Restarts::open(&config, extras.program, &readiness).await;
     addresses.write(&data.root)?;
     readiness.complete_start();
     tracing::info!(data_dir = %data.root.display(), %addresses, "the node is ready");
@@ -152,7 +162,10 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
     let stop_watching = stop.child_token();
     let watching = tokio::spawn(pack_watch::run(extras.watch, installer, data.root.clone(), stop_watching.clone()));
 
-    let outcome = roles.until(stop).await;
+    let outcome = tokio::select! {
+        outcome = roles.until(stop.clone()) => outcome,
+        () = restarts.until_due() => Ok(()),
+    };
     tracing::info!("stopping");
     stop_watching.cancel();
     if let Err(error) = watching.await {
@@ -169,13 +182,14 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
     tokio::join!(delay, hand_over);
     roles.stop(config.node.stop_timeout.0).await;
     addresses.remove(&data.root);
+    restarts.close().await;
     shown.iter().chain(&explained).for_each(JoinHandle::abort);
     membership.group.shutdown().await;
     bus.close.await;
     workflow.close().await;
     store.close.await;
     tracing::info!("stopped");
-    outcome
+    outcome.map(|()| if stop.is_cancelled() { Ending::Stop } else { Ending::Restart })
 }
 
 /// Everything that the roles need.

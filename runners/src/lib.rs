@@ -39,4 +39,4 @@ pub mod workflows;
 
 pub use host::{ApiAccess, PythonOptions, RunnerOptions};
 pub use registry::Registry;
-pub use worker::{LeaseOptions, RunnerLoad, SessionSource, Worker};
+pub use worker::{LeaseOptions, RunnerLoad, RunningAction, SessionSource, Worker};

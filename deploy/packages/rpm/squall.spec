@@ -50,7 +50,10 @@ systemd-tmpfiles --create squall.conf || :
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload || :
     if [ "$1" -gt 1 ]; then
-        systemctl try-restart squall.service squall-api.service || :
+        # A node that is older than 0.5.0, or isn't ready, can't wait for its actions.
+        verb=try-reload-or-restart
+        squall restart --status >/dev/null || [ $? != 3 ] || verb=try-restart
+        systemctl "$verb" squall.service squall-api.service || :
     else
         systemctl preset squall.service || :
         echo "Start Squall: systemctl enable --now squall"

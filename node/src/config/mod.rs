@@ -139,6 +139,10 @@ pub struct Node {
     /// Time that a stopping node still serves requests while it reports that it isn't ready, so that a load balancer
     /// removes it before its ports close. It should be longer than the health check's interval times its attempts.
     pub stop_delay: ConfigDuration,
+    /// Time that `squall restart` waits for a moment without actions, before it holds new ones.
+    pub restart_wait: ConfigDuration,
+    /// Longest time for which a pending restart keeps new actions from starting.
+    pub restart_hold: ConfigDuration,
     /// Directory with further certificates of whose expiry the node warns.
     pub watched_certificates: PathBuf,
 }

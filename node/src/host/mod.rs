@@ -20,6 +20,8 @@ use model::ConfigDuration;
 
 pub use access::{LocalAccess, data_dir};
 
+use crate::restart;
+
 #[derive(Debug, Subcommand)]
 pub enum HostCommand {
     /// Print access for st2 to the node on this host as shell variables: eval "$(squall env)".
@@ -42,6 +44,11 @@ pub enum HostCommand {
         #[command(flatten)]
         node: LocalNode,
     },
+    /// Restart the node on this host without ending any action, to apply a new program or configuration.
+    ///
+    /// The node checks the configuration, and keeps working until no action runs on it. If you interrupt this command, the
+    /// restart stays pending. The exit code is 3 if no node of 0.5.0 or later is ready.
+    Restart(restart::command::RestartArguments),
     /// Delete old history before its retention time is over.
     Purge(purge::PurgeArguments),
     /// Print a single-use link that sets a user's password, and enable the user. The node must be running.
@@ -97,6 +104,7 @@ pub async fn run(command: HostCommand) -> Result<()> {
         HostCommand::Env { ttl, node } => access::print_variables(&node, ttl.0),
         HostCommand::SelfCheck { node } => self_check::run(&node).await,
         HostCommand::Doctor { node } => doctor::run(&node).await,
+        HostCommand::Restart(arguments) => restart::command::run(&arguments).await,
         HostCommand::Purge(arguments) => purge::run(&arguments).await,
         HostCommand::ResetPassword(arguments) => reset_password::run(&arguments).await,
         HostCommand::Secrets(SecretsCommand::Rotate { node }) => secrets::rotate(&node).await,

@@ -226,6 +226,7 @@ async fn run_and_finish(
     stop: StopReceiver,
 ) {
     let services = &shared.services;
+    shared.running.record_claim(claimed);
     let secrets = Arc::<Mutex<SecretTexts>>::default();
     let attempt = async {
         let external = prefetched.into_secrets(shared, claimed, &stop).await?;

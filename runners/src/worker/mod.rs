@@ -30,6 +30,7 @@ use tracing::Instrument;
 pub(crate) use self::attempt::until_store_answers;
 use self::memory::MemoryQuota;
 use self::running::ActiveAttempts;
+pub use self::running::RunningAction;
 pub use self::sessions::{LeaseOptions, SessionSource};
 use self::sessions::{Sessions, UsableSessions};
 use crate::host::{Host, RunnerOptions};
@@ -53,6 +54,7 @@ pub struct RunnerLoad {
     running: Arc<ActiveAttempts>,
     slots: usize,
     sessions: watch::Receiver<UsableSessions>,
+    is_held: watch::Sender<bool>,
 }
 
 impl RunnerLoad {
@@ -63,6 +65,15 @@ impl RunnerLoad {
 
     pub fn running(&self) -> usize {
         self.running.count()
+    }
+
+    pub fn actions(&self) -> Vec<RunningAction> {
+        self.running.actions()
+    }
+
+    /// Keeps new actions from starting, or lets them start again. Any that starts despite it counts as running already.
+    pub fn set_held(&self, is_held: bool) {
+        self.is_held.send_if_modified(|known| std::mem::replace(known, is_held) != is_held);
     }
 
     pub const fn slots(&self) -> usize {
@@ -110,6 +121,7 @@ impl Worker {
             running: self.shared.running.clone(),
             slots: self.shared.host.options.slots,
             sessions: self.shared.sessions.subscribe(),
+            is_held: self.shared.sessions.is_held.clone(),
         }
     }
 
@@ -193,6 +205,9 @@ impl Worker {
             return;
         }
         tracing::warn!(left = tasks.len(), "abandoning actions that are still running");
+        for action in self.shared.running.actions() {
+            tracing::warn!(execution = %action.id, "the stop ends {}; `squall restart` would wait for it", action.label);
+        }
         self.shared.running.stop_all(StopReason::Shutdown);
         if tokio::time::timeout(options.kill_grace + SHUTDOWN_TIMEOUT, all_ended(tasks)).await.is_err() {
             tasks.shutdown().await;

@@ -2,8 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use model::Id;
+use bus::Source;
+use domain::cluster::jobs::source_of;
+use model::{Execution, Id};
 use parking_lot::Mutex;
+use tokio::time::Instant;
 
 use crate::stop::{StopReason, StopReceiver, StopSender};
 
@@ -11,6 +14,17 @@ use crate::stop::{StopReason, StopReceiver, StopSender};
 struct ActiveAttempt {
     stopper: StopSender,
     session: u64,
+    /// `None` until it is claimed.
+    action: Option<RunningAction>,
+}
+
+/// An execution that this node has claimed.
+#[derive(Debug, Clone)]
+pub struct RunningAction {
+    pub id: Id,
+    pub label: String,
+    pub source: Source,
+    pub started: Instant,
 }
 
 /// Running executions by id.
@@ -32,11 +46,25 @@ impl ActiveAttempts {
         match self.entries.lock().entry(id) {
             std::collections::hash_map::Entry::Occupied(entry) => Err(entry.get().session),
             std::collections::hash_map::Entry::Vacant(entry) => {
-                entry.insert(ActiveAttempt { stopper, session });
+                entry.insert(ActiveAttempt { stopper, session, action: None });
                 metrics::gauge!("squall_executions_running").increment(1.0);
                 Ok((Registration { running: self, id }, stop))
             }
         }
+    }
+
+    pub fn record_claim(&self, execution: &Execution) {
+        let (id, label, source) = (execution.id, execution.label(), source_of(execution));
+        if let Some(entry) = self.entries.lock().get_mut(&id) {
+            entry.action = Some(RunningAction { id, label, source, started: Instant::now() });
+        }
+    }
+
+    /// Returns the claimed executions, oldest first.
+    pub fn actions(&self) -> Vec<RunningAction> {
+        let mut actions = Vec::from_iter(self.entries.lock().values().filter_map(|entry| entry.action.clone()));
+        actions.sort_by_key(|action| action.started);
+        actions
     }
 
     pub fn stop(&self, id: Id, reason: StopReason) {

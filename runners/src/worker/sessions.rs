@@ -66,11 +66,18 @@ pub struct Sessions {
     /// By epoch.
     leases: watch::Sender<BTreeMap<u64, HeldLease>>,
     usable: watch::Sender<UsableSessions>,
+    /// Set while the node claims nothing, because it is about to restart.
+    pub is_held: watch::Sender<bool>,
 }
 
 impl Sessions {
     pub fn new(source: SessionSource) -> Self {
-        let sessions = Self { source, leases: watch::Sender::default(), usable: watch::Sender::default() };
+        let sessions = Self {
+            source,
+            leases: watch::Sender::default(),
+            usable: watch::Sender::default(),
+            is_held: watch::Sender::default(),
+        };
         sessions.publish();
         sessions
     }
@@ -80,7 +87,9 @@ impl Sessions {
     }
 
     pub fn current(&self) -> Option<Session> {
-        self.usable.borrow().current.clone()
+        // A hold applies at once, before it is published.
+        let is_held = *self.is_held.borrow();
+        self.usable.borrow().current.clone().filter(|_| !is_held)
     }
 
     pub fn epochs(&self) -> BTreeSet<u64> {
@@ -96,13 +105,14 @@ impl Sessions {
     /// Keeps the sessions up to date, and stops the attempts of those that have ended. Never returns.
     pub async fn follow(&self, running: &ActiveAttempts) {
         let (mut group, mut cordon) = (self.source.group.clone(), self.source.cordon.clone());
-        let mut leases = self.leases.subscribe();
+        let (mut leases, mut is_held) = (self.leases.subscribe(), self.is_held.subscribe());
         loop {
             let next_end = self.publish();
             running.stop_other_sessions(&self.epochs());
             tokio::select! {
                 Ok(()) = group.changed() => {}
                 Ok(()) = cordon.changed() => {}
+                Ok(()) = is_held.changed() => {}
                 // Its sender lives as long as this loop, so one branch is always enabled.
                 _ = leases.changed() => {}
                 () = sleep_until(next_end.unwrap_or_else(Instant::now)), if next_end.is_some() => {}
@@ -119,7 +129,11 @@ impl Sessions {
         let epochs = leases.iter().map(|lease| &lease.session).chain(&group).map(|session| session.epoch).collect();
         let current =
             group.or_else(|| leases.iter().rfind(|lease| lease.is_current).map(|lease| lease.session.clone()));
-        let usable = UsableSessions { current: current.filter(|_| cordoned_at.is_none()), epochs, cordoned_at };
+        let usable = UsableSessions {
+            current: current.filter(|_| cordoned_at.is_none() && !*self.is_held.borrow()),
+            epochs,
+            cordoned_at,
+        };
         self.usable.send_if_modified(|known| std::mem::replace(known, usable) != *known);
         leases.iter().map(|lease| lease.sent + usable_time).min()
     }

@@ -13,7 +13,7 @@ module: node_restart
 short_description: Restarts a Squall node and waits until it is ready
 description:
   - In a play with C(serial=1), the nodes of a cluster restart one after the other, and the cluster stays available.
-  - A node that isn't running is started.
+  - A node that isn't running is started. One of 0.5.0 or later finishes its actions before it restarts.
 options:
   address:
     description: The address at which the host reaches its own node.
@@ -118,6 +118,16 @@ def uncordon(module):
     OWN_CORDON.unlink()
 
 
+def restart_when_idle(module):
+    """Lets the node restart once its actions have ended. Returns false if it can't, because it is too old or unwell."""
+    if not serves(module.params) or module.run_command(["squall", "restart", "--status"])[0] != 0:
+        return False
+    code, _, errors = module.run_command(["squall", "restart"])
+    if code != 0:
+        module.fail_json(msg=errors.strip())
+    return True
+
+
 def main():
     module = AnsibleModule(
         argument_spec={
@@ -136,8 +146,9 @@ def main():
         module.exit_json(changed=changed, seconds=0.0)
     if changed and started is not None:
         drain(module)
+    has_restarted = changed and started is not None and restart_when_idle(module)
     began = time.monotonic()
-    if changed:
+    if changed and not has_restarted:
         verb = "start" if started is None else "restart"
         code, _, errors = module.run_command(["systemctl", verb, "squall"])
         if code != 0:

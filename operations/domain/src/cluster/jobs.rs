@@ -56,14 +56,18 @@ pub(crate) fn unshared_footprint(execution: &Execution) -> usize {
     context.footprint() + result + notify.as_ref().map_or(0, footprint) + callback.as_ref().map_or(0, object_footprint)
 }
 
-pub fn execution_job(execution: Arc<Versioned<Execution>>) -> Job {
-    let source = match (&execution.root_action, &execution.cause) {
+/// Returns the workflow, rule or user with whose other executions this one shares its turns.
+pub fn source_of(execution: &Execution) -> Source {
+    match (&execution.root_action, &execution.cause) {
         // Not each run by itself: starting many workflows must not gain a user more turns.
         (Some(workflow), _) => Source::new(("workflow", workflow, execution.user())),
         (None, Some(cause)) => Source::new(("rule", &cause.rule_ref)),
         (None, None) => Source::new(("user", execution.user())),
-    };
-    let route = Route { pool: execution.pool.clone(), source: Some(source) };
+    }
+}
+
+pub fn execution_job(execution: Arc<Versioned<Execution>>) -> Job {
+    let route = Route { pool: execution.pool.clone(), source: Some(source_of(&execution)) };
     Job::Execution { id: execution.id, hint: hint(execution), route }
 }
 

@@ -1,0 +1,151 @@
+//! The node's side of a restart: waits for a request, and then for a moment at which no action runs.
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use anyhow::Result;
+use model::cluster::node_warning::{NodeWarning, WarningTopic};
+use model::{Clock, Id, SystemClock};
+use runners::{RunnerLoad, RunningAction};
+use tokio::time::sleep;
+
+use super::phase::{Limits, Phase};
+use super::{Program, Progress, Status, request_file};
+use crate::config::Config;
+use crate::health::NodeReadiness;
+use crate::upkeep::warnings::Warnings;
+
+const REQUEST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// Number of running actions that are named.
+const MAX_NAMED: usize = 10;
+/// Younger actions aren't named, so that short ones don't change the status all the time.
+const MIN_NAMED_AGE: Duration = Duration::from_secs(2);
+
+pub struct Restarts {
+    data_dir: PathBuf,
+    program: Program,
+    limits: Limits,
+    runners: Option<RunnerLoad>,
+    warnings: Warnings,
+    status: Status,
+    written: Option<Status>,
+}
+
+impl Restarts {
+    /// Shows that this node takes requests. This start has fulfilled any earlier one.
+    pub async fn open(config: &Config, program: Program, readiness: &NodeReadiness) -> Self {
+        let mut restarts = Self {
+            data_dir: config.node.data_dir.clone(),
+            program,
+            limits: Limits { wait: config.node.restart_wait.0, hold: config.node.restart_hold.0 },
+            runners: readiness.runners.get().cloned(),
+            warnings: readiness.warnings.clone(),
+            status: Status { started_at: SystemClock.now(), request: None, progress: Progress::None },
+            written: None,
+        };
+        let _ = tokio::fs::remove_file(request_file(&restarts.data_dir)).await;
+        restarts.show(Progress::None, None).await;
+        restarts
+    }
+
+    /// Removes the status, because the next program may be one that takes no requests.
+    pub async fn close(self) {
+        let _ = tokio::fs::remove_file(Status::file(&self.data_dir)).await;
+    }
+
+    /// Returns once a restart is wanted, no action runs, and none can start.
+    pub async fn until_due(&mut self) {
+        loop {
+            sleep(REQUEST_CHECK_INTERVAL).await;
+            let request = self.request().await;
+            if request == self.status.request {
+                continue;
+            }
+            let outcome = self.until_idle().await;
+            self.set_held(matches!(outcome, Ok(true)));
+            match outcome {
+                Ok(true) => return self.show(Progress::Restarting, None).await,
+                Ok(false) => self.show(Progress::None, None).await,
+                Err(error) => {
+                    // The error may quote the configuration.
+                    let text = "The installed program or its configuration has an error, so the node keeps running as it \
+                                is. `squall restart` shows the error.";
+                    tracing::error!("can't restart: {error:#}");
+                    self.show(Progress::Refused(format!("{error:#}")), Some(NodeWarning::new("Restart refused", text)))
+                        .await;
+                }
+            }
+        }
+    }
+
+    /// Returns `false` if the request is withdrawn.
+    async fn until_idle(&mut self) -> Result<bool> {
+        let mut phase = Phase::Waiting { since: Instant::now() };
+        loop {
+            let request = self.request().await;
+            let is_new = std::mem::replace(&mut self.status.request, request) != request;
+            if request.is_none() {
+                return Ok(false);
+            }
+            let is_idle = self.hold_if_idle();
+            // The configuration may have changed during the wait.
+            if is_new || is_idle {
+                self.program.check().await?;
+            }
+            if is_idle {
+                return Ok(true);
+            }
+            let actions = self.runners.as_ref().map(RunnerLoad::actions).unwrap_or_default();
+            phase = phase.next(self.limits, &Vec::from_iter(actions.iter().map(|action| action.id)), Instant::now());
+            self.set_held(matches!(phase, Phase::Holding { .. }));
+            self.show_wait(&phase, actions).await;
+            sleep(IDLE_CHECK_INTERVAL).await;
+        }
+    }
+
+    fn hold_if_idle(&self) -> bool {
+        let Some(runners) = &self.runners else { return true };
+        if runners.running() > 0 {
+            return false;
+        }
+        runners.set_held(true);
+        runners.running() == 0
+    }
+
+    fn set_held(&self, is_held: bool) {
+        if let Some(runners) = &self.runners {
+            runners.set_held(is_held);
+        }
+    }
+
+    async fn request(&self) -> Option<Id> {
+        tokio::fs::read_to_string(request_file(&self.data_dir)).await.ok()?.parse().ok()
+    }
+
+    async fn show_wait(&mut self, phase: &Phase, mut actions: Vec<RunningAction>) {
+        let is_blocked = matches!(phase, Phase::Blocked { .. });
+        actions
+            .retain(|action| phase.waits_for(action.id) && (is_blocked || action.started.elapsed() >= MIN_NAMED_AGE));
+        let named = || actions.iter().take(MAX_NAMED);
+        let warning = phase.warning(named().map(|action| action.id).collect());
+        let mut lines = vec![warning.text.clone()];
+        lines.extend(named().map(|action| format!("  {}  {}", action.id, action.label)));
+        lines.extend((actions.len() > MAX_NAMED).then(|| format!("  and {} more", actions.len() - MAX_NAMED)));
+        let text = lines.join("\n");
+        self.show(if is_blocked { Progress::Blocked(text) } else { Progress::Waiting(text) }, Some(warning)).await;
+    }
+
+    async fn show(&mut self, progress: Progress, warning: Option<NodeWarning>) {
+        self.warnings.set(WarningTopic::Restart, warning);
+        self.status.progress = progress;
+        if self.written.as_ref() == Some(&self.status) {
+            return;
+        }
+        let (path, text) = (Status::file(&self.data_dir), serde_json::json!(self.status).to_string());
+        match tokio::task::spawn_blocking(move || files::replace(&path, text.as_bytes(), 0o600)).await {
+            Ok(Ok(())) => self.written = Some(self.status.clone()),
+            outcome => tracing::debug!(?outcome, "can't write the status of the restart"),
+        }
+    }
+}
