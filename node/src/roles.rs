@@ -460,12 +460,23 @@ fn api_access(wiring: &RoleContext<'_>) -> ApiAccess {
     }
 }
 
+/// An operator who has lowered `max_concurrent` may rely on it as an exact limit.
+fn spare_slots(config: &Config) -> usize {
+    let default = RunnerOptions::default();
+    config.runners.spare_slots.unwrap_or(if config.runners.max_concurrent < default.slots {
+        0
+    } else {
+        default.spare_slots
+    })
+}
+
 fn runner_options(wiring: &RoleContext<'_>, python: PythonOptions) -> RunnerOptions {
     let config = wiring.config;
     RunnerOptions {
         hostname: config.node_name(),
         api: api_access(wiring),
         slots: config.runners.max_concurrent,
+        spare_slots: spare_slots(config),
         starts_directly: config.store.is_embedded() && config.bus.is_embedded() && config.node.has(Role::Scheduler),
         has_python: wiring.membership.missing_python.is_none(),
         drain_limit: config.node.stop_timeout.0,

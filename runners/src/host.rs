@@ -24,6 +24,8 @@ pub struct RunnerOptions {
     pub api: ApiAccess,
     /// Maximum number of concurrent executions.
     pub slots: usize,
+    /// Further slots for the actions of others, while a few rules, workflows or users hold all of `slots`.
+    pub spare_slots: usize,
     /// Enables [direct starts](domain::executions::admit::direct_start), for a store that this process owns.
     pub starts_directly: bool,
     /// Time that a stopping node waits for running executions before it abandons them.
@@ -55,6 +57,7 @@ impl Default for RunnerOptions {
             hostname: "localhost".to_owned(),
             api: ApiAccess::default(),
             slots: 60,
+            spare_slots: 6,
             starts_directly: false,
             drain_limit: Duration::from_secs(30),
             housekeeping: Duration::from_secs(15),

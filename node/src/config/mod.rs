@@ -270,6 +270,8 @@ pub struct KeyValue {
 pub struct Runners {
     /// Maximum number of actions that run at a time.
     pub max_concurrent: usize,
+    /// Further slots for the actions of others, while a few rules, workflows or users hold all of `max_concurrent`.
+    pub spare_slots: Option<usize>,
     /// Pools whose actions and sensors this node runs.
     pub pools: std::collections::BTreeSet<model::PoolName>,
     /// An execution fails when it has waited this long while its pool had no runner. Doesn't apply to the default pool.

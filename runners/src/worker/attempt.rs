@@ -44,8 +44,8 @@ const PASS_ON_DELAY: Duration = Duration::from_millis(250);
 
 /// Claims and runs the execution of a delivery. The delivery is acknowledged as soon as the claim is durable, or if
 /// there is nothing to claim; if it is dropped earlier, it is delivered again. `slot` is kept until an attempt has ended,
-/// but not while an outside system is asked.
-pub async fn serve(shared: Arc<Shared>, delivery: Delivery, slot: OwnedSemaphorePermit) {
+/// but not while an outside system is asked. A job in a spare slot has none.
+pub async fn serve(shared: Arc<Shared>, delivery: Delivery, slot: Option<OwnedSemaphorePermit>) {
     let shared = &*shared;
     let Job::Execution { id, hint, route } = &delivery.job else {
         tracing::error!("the run queue contains a job that is not an execution");

@@ -7,13 +7,14 @@ mod lost_attempt;
 mod memory;
 mod running;
 mod sessions;
+mod spare_slots;
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
 use budget::Budget;
-use bus::{BusError, Consumer, Event, Queue, SubscriptionItem, Topic};
+use bus::{BusError, Consumer, Event, JobQueue, Queue, SubscriptionItem, Topic};
 use domain::Services;
 use domain::access::action_token::ActionTokens;
 use domain::executions::RunningClaims;
@@ -90,6 +91,8 @@ pub(crate) struct Shared {
     /// Permits for polls of outside systems, which take no slots.
     pub polls: Semaphore,
     pub memory: MemoryQuota,
+    /// Jobs for the [spare slots](spare_slots).
+    pub spare_jobs: Arc<JobQueue>,
 }
 
 impl Worker {
@@ -105,6 +108,7 @@ impl Worker {
         let polls = Semaphore::new(MAX_POLLS);
         let memory = MemoryQuota::new(budget::limits().node_memory / 2);
         let shared = Shared {
+            spare_jobs: spare_slots::queue(host.options.spare_slots),
             services,
             host,
             registry,
@@ -152,6 +156,7 @@ impl Worker {
             () = self.shared.sessions.follow(&self.shared.running) => Err(BusError::Closed),
             () = self.shared.sessions.keep_leases(&self.shared.services, &self.shared.running) => Err(BusError::Closed),
             () = self.shared.memory.enqueue_waiters(&*self.shared.services.bus) => Err(BusError::Closed),
+            () = spare_slots::fill(&self.shared, &self.shared.spare_jobs) => Err(BusError::Closed),
             () = self.run_housekeeping() => Err(BusError::Closed),
         }
     }
@@ -178,6 +183,8 @@ impl Worker {
     async fn start_attempts(&self, mut consumer: Consumer, slots: &Arc<Semaphore>, tasks: &mut JoinSet<()>) {
         let Shared { services, host, .. } = &*self.shared;
         let mut offers = host.options.starts_directly.then(|| services.direct_starts.open(slots.clone()));
+        let mut spare =
+            self.shared.spare_jobs.consume(host.options.spare_slots).ok().filter(|_| host.options.spare_slots > 0);
         loop {
             let shared = self.shared.clone();
             // The semaphore is never closed, so this ends with the consumer.
@@ -189,7 +196,10 @@ impl Worker {
                 }
                 next = next => {
                     let Some((slot, delivery)) = next else { return };
-                    spawn(tasks, delivery.job.id(), attempt::serve(shared, delivery, slot));
+                    spawn(tasks, delivery.job.id(), attempt::serve(shared, delivery, Some(slot)));
+                }
+                Some(Some(delivery)) = OptionFuture::from(spare.as_mut().map(Consumer::next)) => {
+                    spawn(tasks, delivery.job.id(), attempt::serve(shared, delivery, None));
                 }
             }
         }
