@@ -90,6 +90,10 @@ impl Checkpoints {
         }
     }
 
+    pub(super) fn free_bytes(&self) -> Option<u64> {
+        self.options.free_bytes()
+    }
+
     /// Waits for the current round, if there is one.
     pub fn wait_for_checkpoint(&mut self) {
         if let Some(round) = self.round.take() {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use rusqlite::{Connection, OpenFlags};
 
-const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 const CACHED_STATEMENTS: usize = 128;
 /// Size to which the log is truncated when it restarts.
 const MAX_RESTARTED_WAL_BYTES: u64 = 64 << 20;
@@ -41,10 +41,14 @@ impl ConnectOptions {
         self
     }
 
-    /// Adds a statement to the start of the setup, where a new file is still empty.
-    pub(super) fn at_first(mut self, sql: &str) -> Self {
-        self.setup.insert(0, sql.to_owned());
-        self
+    /// Creates the database if it is missing. Only then can it be configured to [release space](super::Vacuum) later. For an
+    /// existing one this would cause a useless write, which fails on a full disk.
+    pub fn create(mut self) -> rusqlite::Result<()> {
+        if std::fs::metadata(&self.path).map_or(true, |file| file.len() == 0) {
+            self.setup.insert(0, "PRAGMA auto_vacuum = INCREMENTAL".to_owned());
+            self.connect()?;
+        }
+        Ok(())
     }
 
     /// Returns the number of bytes that are free on the database's disk; `None` if the file system doesn't tell.

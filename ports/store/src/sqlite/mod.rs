@@ -55,6 +55,7 @@ use prepared::{Outcome, PreparedBatch};
 pub use read_pool::ReadPool;
 use statement::Statement;
 use table::{Table, Tables};
+pub use vacuum::Vacuum;
 pub use write_connection::WriteConnection;
 use writer::{Work, WriteRequest, Writer};
 pub use writer_thread::{Queued, WriterThread, pause_after_group};
@@ -107,15 +108,6 @@ impl SqliteOptions {
             "PRAGMA synchronous = OFF"
         })
     }
-
-    /// Creates the database if it is missing. Only then can it be configured to release space later, as the `vacuum`
-    /// module does. For an existing one this would cause a useless write, which fails on a full disk.
-    fn create(&self) -> Result<()> {
-        if std::fs::metadata(&self.path).map_or(true, |file| file.len() == 0) {
-            self.checkpoint_options().at_first("PRAGMA auto_vacuum = INCREMENTAL").connect()?;
-        }
-        Ok(())
-    }
 }
 
 /// A [`Store`] on one SQLite database. Close it with [`SqliteStore::close`].
@@ -141,7 +133,7 @@ impl SqliteStore {
 
     fn open_locked(options: &SqliteOptions, lock: DatabaseLock) -> Result<Self, OpenError> {
         let tables = Tables::new(&options.collections);
-        options.create()?;
+        options.checkpoint_options().create().map_err(StoreError::from)?;
         let mut connection = WriteConnection::new(options.write_options(), options.durable, lock);
         let first = connection.connect(false).map_err(StoreError::from)?;
         schema::prepare(first, &tables)?;

@@ -130,7 +130,7 @@ impl Writer {
             }
             if let Some(connection) = self.connection.idle() {
                 if next.is_none() {
-                    self.checkpoints.record_write(0, self.space.vacuum_step(connection));
+                    next = self.space.run_while_idle(connection, &mut self.checkpoints, || requests.try_recv().ok());
                 }
                 self.checkpoints.checkpoint_if_due(connection);
             }
@@ -201,7 +201,9 @@ impl Writer {
                 vec![Err(error); group.len()]
             }
         };
-        self.space.record_deletes(&outcomes);
+        if outcomes.iter().flatten().flatten().any(|applied| *applied == WriteOutcome::Deleted) {
+            self.space.record_deletion();
+        }
         for (Queued { request, .. }, outcome) in group.iter().zip(&outcomes) {
             request.writes().iter().for_each(|write| write.table.note_change());
             for (write, outcome) in request.writes().iter().zip(outcome.iter().flatten()) {

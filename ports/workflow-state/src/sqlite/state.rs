@@ -67,9 +67,13 @@ impl SqliteState {
         let lock = DatabaseLock::acquire(&options.path).await?;
         let writing = ConnectOptions::writer(&options.path, WRITER_CACHE_KIB).and_then("PRAGMA wal_autocheckpoint = 0");
         let sync = if options.durable { "PRAGMA synchronous = FULL" } else { "PRAGMA synchronous = OFF" };
-        let checkpoints = Checkpoints::new(writing.clone().and_then(sync));
+        let syncing = writing.clone().and_then(sync);
+        let checkpoints = Checkpoints::new(syncing.clone());
         let mut connection = WriteConnection::new(writing, options.durable, lock);
-        let migrating = tokio::task::spawn_blocking(move || migrate(&mut connection).map(|()| connection));
+        let migrating = tokio::task::spawn_blocking(move || {
+            syncing.create()?;
+            migrate(&mut connection).map(|()| connection)
+        });
         let connection = migrating.await.map_err(|error| StateError::Unavailable(error.to_string()))??;
         let (counters, heads) = (Arc::default(), Arc::default());
         let writer = Writer { connection, checkpoints, heads: Arc::clone(&heads), counters: Arc::clone(&counters) };

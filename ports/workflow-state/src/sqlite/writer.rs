@@ -11,7 +11,7 @@ use std::time::Instant;
 use futures::executor::block_on;
 use model::Id;
 use parking_lot::Mutex;
-use store::sqlite::{Checkpoints, Queued, WriteConnection, pause_after_group};
+use store::sqlite::{Checkpoints, Queued, Vacuum, WriteConnection, pause_after_group};
 
 use super::commit;
 use super::database::WorkflowLockGuard;
@@ -94,13 +94,18 @@ pub(super) struct Writer {
 impl Writer {
     /// Processes requests until all senders are dropped, then closes the database.
     pub fn run(mut self, requests: &Receiver<QueuedWrite>) {
-        while let Ok(first) = requests.recv() {
+        let (mut vacuum, mut next) = (Vacuum::default(), None);
+        while let Some(first) = next.take().or_else(|| requests.recv().ok()) {
             let group: Vec<QueuedWrite> = std::iter::once(first).chain(requests.try_iter()).take(MAX_GROUP).collect();
             let bytes = group.iter().map(|queued| queued.request.bytes()).sum();
             self.checkpoints.record_write(group.len() * WRITES_PER_REQUEST, bytes);
             let (started, count) = (Instant::now(), group.len());
+            if group.iter().any(|queued| matches!(queued.request, WriteRequest::Delete { .. })) {
+                vacuum.record_deletion();
+            }
             self.serve(group);
             if let Some(connection) = self.connection.idle() {
+                next = vacuum.run_while_idle(connection, &mut self.checkpoints, || requests.try_recv().ok());
                 self.checkpoints.checkpoint_if_due(connection);
             }
             pause_after_group(count, started.elapsed());
