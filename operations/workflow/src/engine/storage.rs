@@ -15,8 +15,10 @@ use workflow_state::{Item, OutboxEntry, Prefetched, Reader, StateEntry, StateErr
 use super::{ControlRequest, Effect, EngineError, HostError, Result, StatusReport};
 use crate::orquesta::{Identity, Items, Status};
 
-/// Maximum size of a body in a row. Larger ones are documents.
-const MAX_INLINE_BYTES: usize = MAX_BODY_BYTES / 4;
+/// Maximum size of a body in a row. Larger ones are documents, which are compressed but take a read of their own.
+const MAX_INLINE_BYTES: usize = 16 << 10;
+/// The same for an outbox entry, whose row is soon deleted while a document would stay.
+const MAX_INLINE_LAUNCH_BYTES: usize = MAX_BODY_BYTES / 4;
 /// Bodies up to this size are mostly the engine's own records, which take less memory than JSON values.
 const MAX_RECORD_BYTES: usize = 512;
 /// Prefix of a body that refers to a document.
@@ -148,7 +150,8 @@ impl WriteRows for WorkflowChanges {
                     (CONTROL, derived(CONTROL), to_json(&ControlRequest { revision, ..request })?)
                 }
             };
-            let body = self.body(&format!("launch/{id}"), body);
+            let body =
+                if body.len() <= MAX_INLINE_LAUNCH_BYTES { body } else { self.body(&format!("launch/{id}"), body) };
             self.launches.push(OutboxEntry { id, kind: kind.to_owned(), body });
         }
         Ok(())
@@ -236,6 +239,15 @@ impl<'a> Loader<'a> {
 
     pub async fn required_document<T: DeserializeOwned>(&self, key: &str) -> Result<T> {
         self.document(key).await?.ok_or_else(|| self.corrupt(format!("the document {key} is missing")))
+    }
+
+    /// Like [`Self::body`], for a type that has only a few small fields of it, and so needs no memory of note.
+    pub async fn outline<T: DeserializeOwned + Default>(&self, body: &str) -> Result<T> {
+        let document = match body.strip_prefix(REFERENCE) {
+            Some(key) => self.state.document(self.workflow, key).await?,
+            None => None,
+        };
+        Ok(stored_json::parse(document.as_deref().unwrap_or(body.as_bytes())).unwrap_or_default())
     }
 
     /// Decodes the body of a row, from its document if it has one.

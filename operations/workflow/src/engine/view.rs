@@ -158,7 +158,11 @@ async fn tasks(loader: &Loader<'_>) -> Result<(Vec<WorkflowTask>, bool)> {
     let tasks = loader.state.tasks(loader.workflow, &query).await?;
     query = TaskQuery { after: tasks.last().map(|task| task.seq), limit: 1, ..query };
     let has_more = tasks.len() == MAX_PAGE as usize && !loader.state.tasks(loader.workflow, &query).await?.is_empty();
-    Ok((tasks.into_iter().map(|task| shown_task(loader, task)).collect::<Result<_>>()?, has_more))
+    let mut shown = Vec::with_capacity(tasks.len());
+    for task in tasks {
+        shown.push(shown_task(loader, task).await?);
+    }
+    Ok((shown, has_more))
 }
 
 /// The fields that the bodies of Orquesta's and Mistral's tasks share.
@@ -171,8 +175,8 @@ struct TaskBody {
     items: Option<Vec<String>>,
 }
 
-fn shown_task(loader: &Loader<'_>, task: Task) -> Result<WorkflowTask> {
-    let body: TaskBody = model::resource::stored_json::parse(task.body.as_bytes()).unwrap_or_default();
+async fn shown_task(loader: &Loader<'_>, task: Task) -> Result<WorkflowTask> {
+    let body: TaskBody = loader.outline(&task.body).await?;
     Ok(WorkflowTask {
         seq: Some(task.seq),
         route: Some(task.route),
