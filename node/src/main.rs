@@ -131,6 +131,7 @@ fn run_node(mut config: Config, overrides: Overrides, extras: RunOptions) -> Res
     logging::init(&config)?;
     let runtime = Builder::new_multi_thread().enable_all().global_queue_interval(GLOBAL_QUEUE_INTERVAL).build()?;
     let root = config.node.data_dir.clone();
+    upkeep::reserve::make_room(&root);
     let outcome = runtime.block_on(run::run(config, extras));
     runtime.shutdown_timeout(Duration::from_secs(2));
     match outcome.map_err(|error| data_dir::explain_denied_access(error, &root, nix::unistd::geteuid().as_raw()))? {

@@ -50,6 +50,7 @@ use crate::public_names::PublicNames;
 use crate::rbac_switch;
 use crate::telemetry::Telemetry;
 use crate::upkeep::certificates;
+use crate::upkeep::disk::DiskWatch;
 
 pub struct RoleContext<'a> {
     pub config: &'a Config,
@@ -314,6 +315,7 @@ fn start_upkeep(wiring: &RoleContext<'_>, roles: &mut Roles) {
     roles
         .turns
         .run_until_stopped("certificates", certificates::watch(membership.group.clone(), own, others, warnings()));
+    roles.after.run_until_stopped("disk", DiskWatch::new(config).run(services.store.clone(), warnings()));
 }
 
 /// Watches a switch that other nodes can turn on.

@@ -46,7 +46,9 @@ pub fn kind(name: &str) -> Kind {
         RAFT | STAGING | SAVING | INCOMPLETE | "sensor-files" | "action-files" => Kind::Local,
         // It may contain the passwords of the node's configuration, which archives don't have either.
         "imported.toml" => Kind::Local,
-        "squall.db-lock" | "workflow.db-lock" | "restart-request" | "restart.json" => Kind::Local,
+        "squall.db-lock" | "workflow.db-lock" | "restart-request" | "restart.json" | "reserve" | "reserve.in-use" => {
+            Kind::Local
+        }
         "sdk" | "system-packs" | "registered-content" | KEY | MANIFEST | SEALED | DATABASES => Kind::Derived,
         // Earlier Raft states and copies of the key contain secrets.
         _ if is_below(&[PREVIOUS, "raft.", "datastore-key."]) => Kind::Local,

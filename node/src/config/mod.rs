@@ -139,6 +139,10 @@ pub struct Node {
     /// Time that a stopping node still serves requests while it reports that it isn't ready, so that a load balancer
     /// removes it before its ports close. It should be longer than the health check's interval times its attempts.
     pub stop_delay: ConfigDuration,
+    /// Free bytes below which the node warns of its disk.
+    pub disk_warning: u64,
+    /// Bytes that a single node keeps for the time when its disk is full.
+    pub disk_reserve: u64,
     /// Time that `squall restart` waits for a moment without actions, before it holds new ones.
     pub restart_wait: ConfigDuration,
     /// Longest time for which a pending restart keeps new actions from starting.

@@ -8,8 +8,9 @@ use api_client::IntoRequest;
 use clap::{Args, ValueEnum};
 use model::{Clock, ConfigDuration, Id, SystemClock, Timestamp};
 
-use super::{LocalAccess, LocalNode};
+use super::{LocalAccess, LocalNode, data_dir};
 use crate::command::print;
+use crate::upkeep::reserve;
 
 const TOKEN_TTL: Duration = Duration::from_secs(60);
 /// Shortest interval between counts of the remaining records.
@@ -67,6 +68,7 @@ fn parse_timestamp(text: &str) -> Result<Timestamp, String> {
 }
 
 pub async fn run(arguments: &PurgeArguments) -> Result<()> {
+    reserve::make_room(&data_dir(&arguments.node)?);
     match arguments.unreadable.as_deref() {
         Some([collection, id]) => purge_unreadable(arguments, collection, id.parse()?).await,
         _ => purge_history(arguments).await,

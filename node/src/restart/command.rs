@@ -58,6 +58,7 @@ pub async fn run(arguments: &RestartArguments) -> Result<()> {
             Err(error) => Err(error).context(NEEDS_ACCESS),
         };
     }
+    crate::upkeep::reserve::make_room(&dir);
     let request = Id::fresh(SystemClock.now());
     files::replace(&request_file(&dir), request.to_string().as_bytes(), 0o644).context("can't request the restart")?;
     follow(&dir, &before, arguments.no_wait).await

@@ -1,4 +1,6 @@
 //! Tasks with which a node looks after itself, and tells people when it needs them.
 
 pub mod certificates;
+pub mod disk;
+pub mod reserve;
 pub mod warnings;

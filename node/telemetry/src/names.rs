@@ -81,6 +81,7 @@ const METRICS: &[Metric] = &[
         "Jobs that were abandoned because nodes kept crashing while running them.",
     ),
     gauge("squall_dependency_up", &["dependency"], "1 while the dependency works, else 0."),
+    gauge("squall_disk_free_bytes", &[], "Free space on the disk of the data directory."),
     gauge(
         "squall_duty_held",
         &["duty"],

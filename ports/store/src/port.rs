@@ -129,6 +129,12 @@ pub trait Store: Send + Sync + Debug {
     /// Checks that the store responds and accepts writes, for readiness probes.
     async fn health_check(&self) -> Result<()>;
 
+    /// Makes an embedded store refuse new executions, events and live output with `Full`, or accept them again. The rest of
+    /// the disk is then left to logins, deletions, messages and the results of running work.
+    fn set_low_on_space(&self, is_low: bool) {
+        let _ = is_low;
+    }
+
     /// Asks each member of the server for its state. Returns `None` for an embedded store.
     async fn members(&self) -> Option<MemberSet> {
         None

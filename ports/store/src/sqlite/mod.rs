@@ -31,15 +31,15 @@ mod writer_thread;
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::AtomicI64;
+use std::sync::atomic::{AtomicBool, AtomicI64};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use model::{Collection, Id, Key, KeyKind};
+use model::{Collection, Execution, Id, Key, KeyKind, OutputChunk, Resource, TriggerInstance};
 use rusqlite::Row;
 use tokio::time::timeout;
 
-use crate::batch::{Batch, Fence, WriteOutcome};
+use crate::batch::{Batch, Fence, Write, WriteOutcome};
 use crate::error::{Result, StoreError};
 use crate::histogram::{Histogram, StepCount};
 use crate::keys::{check_query, kind_of};
@@ -118,6 +118,7 @@ pub struct SqliteStore {
     readers: Arc<ReadPool>,
     cache: Arc<DocumentCache>,
     next_upload: AtomicI64,
+    is_low_on_space: AtomicBool,
     timeout: Duration,
     #[cfg(feature = "contract")]
     folder: Option<tempfile::TempDir>,
@@ -146,6 +147,7 @@ impl SqliteStore {
             readers: ReadPool::new(ConnectOptions::reader(&options.path, READER_CACHE_KIB), options.readers),
             cache,
             next_upload,
+            is_low_on_space: AtomicBool::new(false),
             timeout: options.timeout,
             #[cfg(feature = "contract")]
             folder: None,
@@ -211,6 +213,9 @@ impl SqliteStore {
 #[async_trait]
 impl Store for SqliteStore {
     async fn commit(&self, batch: Batch) -> Result<Vec<WriteOutcome>> {
+        if self.is_low_on_space.load(Ordering::Relaxed) && batch.writes.iter().any(is_new_work) {
+            return Err(StoreError::Full("the disk is full, so the node accepts no new work".to_owned()));
+        }
         let bytes = check_batch(&batch)?;
         let batch = PreparedBatch::new(batch, &self.tables)?;
         self.write(Work::Commit(batch), bytes).await
@@ -319,11 +324,20 @@ impl Store for SqliteStore {
         self.write(Work::LowerFence { seen: seen.clone(), epoch }, 0).await.map(drop)
     }
 
+    fn set_low_on_space(&self, is_low: bool) {
+        self.is_low_on_space.store(is_low, Ordering::Relaxed);
+    }
+
     async fn health_check(&self) -> Result<()> {
         let write = "INSERT INTO squall_meta (name, value) VALUES ('probe', 1)
             ON CONFLICT (name) DO UPDATE SET value = value + 1";
         self.write(Work::Run(vec![Statement::new(write, [])], WriteOutcome::Inserted), 0).await.map(drop)
     }
+}
+
+fn is_new_work(write: &Write) -> bool {
+    let growing = [Execution::COLLECTION.name, TriggerInstance::COLLECTION.name, OutputChunk::COLLECTION.name];
+    matches!(write, Write::Insert { .. }) && growing.contains(&write.collection().name)
 }
 
 /// Converts a number for SQLite. Larger ones than it can store match nothing and limit nothing.
