@@ -51,6 +51,7 @@ use crate::rbac_switch;
 use crate::telemetry::Telemetry;
 use crate::upkeep::certificates;
 use crate::upkeep::disk::DiskWatch;
+use crate::upkeep::heartbeat::Heartbeat;
 
 pub struct RoleContext<'a> {
     pub config: &'a Config,
@@ -315,6 +316,19 @@ fn start_upkeep(wiring: &RoleContext<'_>, roles: &mut Roles) {
     roles
         .turns
         .run_until_stopped("certificates", certificates::watch(membership.group.clone(), own, others, warnings()));
+    if let Some(url) =
+        config.node.heartbeat_url.clone().filter(|_| config.node.has(Role::Timers) && config.timers.enable)
+    {
+        let heartbeat = Heartbeat {
+            url,
+            interval: config.node.heartbeat_interval.0,
+            data_dir: config.node.data_dir.clone(),
+            timers: membership.group.duty(Duty::Timers),
+            services: services.clone(),
+            readiness: readiness.clone(),
+        };
+        roles.turns.run_until_stopped("heartbeat", heartbeat.run());
+    }
     roles.after.run_until_stopped("disk", DiskWatch::new(config).run(services.store.clone(), warnings()));
 }
 

@@ -22,6 +22,13 @@ pub fn check(config: &Config) -> Result<(), ConfigError> {
     }
     config.limits.check()?;
     require(config.workflow.max_depth > 0, "workflow.max_depth", "must be at least 1")?;
+    let is_http = |url: &str| reqwest::Url::parse(url).is_ok_and(|url| matches!(url.scheme(), "http" | "https"));
+    require(
+        config.node.heartbeat_url.as_ref().is_none_or(|url| is_http(url.reveal())),
+        "node.heartbeat_url",
+        "must begin with http:// or https://",
+    )?;
+    require(config.node.heartbeat_interval.0.as_secs() > 0, "node.heartbeat_interval", "must be at least 1s")?;
     config.log.filter()?;
     config.secrets.check()?;
     config.sensors.check()?;

@@ -139,6 +139,10 @@ pub struct Node {
     /// Time that a stopping node still serves requests while it reports that it isn't ready, so that a load balancer
     /// removes it before its ports close. It should be longer than the health check's interval times its attempts.
     pub stop_delay: ConfigDuration,
+    /// URL that is called while timers and runners work.
+    pub heartbeat_url: Option<model::Secret>,
+    /// Time between calls of `heartbeat_url`.
+    pub heartbeat_interval: ConfigDuration,
     /// Free bytes below which the node warns of its disk.
     pub disk_warning: u64,
     /// Bytes that a single node keeps for the time when its disk is full.

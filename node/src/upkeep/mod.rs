@@ -2,5 +2,6 @@
 
 pub mod certificates;
 pub mod disk;
+pub mod heartbeat;
 pub mod reserve;
 pub mod warnings;

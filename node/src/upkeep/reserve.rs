@@ -11,7 +11,7 @@ use nix::sys::statvfs::statvfs;
 
 const INTACT: &str = "reserve";
 /// The file's name while the disk counts as full.
-const IN_USE: &str = "reserve.in-use";
+pub const IN_USE: &str = "reserve.in-use";
 
 /// Bytes of a file system.
 #[derive(Debug, Clone, Copy)]
