@@ -49,9 +49,9 @@ use crate::node_state::report_node_state;
 use crate::public_names::PublicNames;
 use crate::rbac_switch;
 use crate::telemetry::Telemetry;
-use crate::upkeep::certificates;
 use crate::upkeep::disk::DiskWatch;
 use crate::upkeep::heartbeat::Heartbeat;
+use crate::upkeep::{after_upgrade, certificates};
 
 pub struct RoleContext<'a> {
     pub config: &'a Config,
@@ -316,6 +316,7 @@ fn start_upkeep(wiring: &RoleContext<'_>, roles: &mut Roles) {
     roles
         .turns
         .run_until_stopped("certificates", certificates::watch(membership.group.clone(), own, others, warnings()));
+    roles.turns.run_until_stopped("after upgrade", after_upgrade::run(services.clone(), config.cluster.is_on()));
     if let Some(url) =
         config.node.heartbeat_url.clone().filter(|_| config.node.has(Role::Timers) && config.timers.enable)
     {

@@ -60,7 +60,10 @@ pub async fn upload(installation: &Installation, dir: &Path, progress: &Progress
     let file = open_store(dir).await?;
     let replaced = documents::replace(&file, &**server, "Writing the store", progress).await;
     file.close().await;
-    replaced
+    let unreadable = replaced?;
+    // The archive may be for a downgrade. Nodes of this release raise the format again.
+    server.set_format(store::Format::Initial).await?;
+    Ok(unreadable)
 }
 
 async fn copy_workflows(

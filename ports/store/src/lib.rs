@@ -23,6 +23,6 @@ mod unreadable;
 pub use batch::{Batch, Fence, Write, WriteOutcome};
 pub use error::{Result, StoreError};
 pub use histogram::{Histogram, StepCount};
-pub use port::{Document, Store, StoreExt};
+pub use port::{Document, Format, Store, StoreExt};
 pub use query::{Condition, Order, PARSED_PAGE_BYTES, Query};
 pub use sqlite::{LockError, OpenError, SqliteOptions, SqliteStore};

@@ -46,6 +46,20 @@ impl Document {
     }
 }
 
+/// Decides which releases open a store: each refuses a higher number than it knows. New collections, fields and indexes
+/// need no new format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Format {
+    /// Every release opens it.
+    Initial = 1,
+    /// It relies on safeguards that releases before 0.5.0 may ignore.
+    Guarded = 2,
+}
+
+impl Format {
+    pub const LATEST: Self = Self::Guarded;
+}
+
 /// A durable store of documents.
 ///
 /// Every adapter guarantees:
@@ -133,6 +147,12 @@ pub trait Store: Send + Sync + Debug {
     /// the disk is then left to logins, deletions, messages and the results of running work.
     fn set_low_on_space(&self, is_low: bool) {
         let _ = is_low;
+    }
+
+    /// Records the format, which every release checks when it opens the store.
+    async fn set_format(&self, format: Format) -> Result<()> {
+        let _ = format;
+        Ok(())
     }
 
     /// Asks each member of the server for its state. Returns `None` for an embedded store.

@@ -9,6 +9,7 @@ use mongodb::bson::{Bson, Document as Fields, doc};
 use mongodb::error::Error;
 use mongodb::options::{CommitQuorum, IndexOptions};
 use mongodb::{Database, IndexModel};
+use store::Format;
 use tokio::time::timeout;
 
 use crate::blobs::{CHUNKS, HEADERS};
@@ -20,7 +21,7 @@ use crate::store::Inner;
 /// Name of the index that every collection has for its ids.
 pub(crate) const ID_INDEX: &str = "_id_";
 /// Version of the stored format; a newer one is rejected.
-const SCHEMA_VERSION: i64 = 1;
+const SCHEMA_VERSION: i64 = Format::LATEST as i64;
 /// Oldest wire version with snapshot reads: MongoDB 5.0.
 const MIN_WIRE_VERSION: i32 = 13;
 /// Oldest wire version of a sharded cluster: MongoDB 7.0.
@@ -190,7 +191,7 @@ async fn drop_undeclared(
 
 async fn check_format(database: &Database, prefix: &str) -> Result<(), OpenError> {
     let meta = database.collection::<Fields>(&format!("{prefix}.squall_meta"));
-    let update = doc! {"$setOnInsert": {"format": SCHEMA_VERSION}};
+    let update = doc! {"$setOnInsert": {"format": Format::Initial as i64}};
     let failed = |error: Error| unavailable(&error);
     meta.update_one(doc! {"_id": "format"}, update).upsert(true).await.map_err(failed)?;
     let found = meta.find_one(doc! {"_id": "format"}).await.map_err(failed)?;

@@ -10,7 +10,7 @@ use model::cluster::members::MemberSet;
 use model::{Backoff, Collection, Id, Key};
 use mongodb::bson::{Document as Fields, doc};
 use mongodb::{Client, Database};
-use store::{Batch, Document, Fence, Histogram, Query, Result, StepCount, Store, StoreError, WriteOutcome};
+use store::{Batch, Document, Fence, Format, Histogram, Query, Result, StepCount, Store, StoreError, WriteOutcome};
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -290,6 +290,17 @@ impl Store for MongoStore {
             .write_concern(majority(self.inner.deadline));
         match timeout(self.inner.deadline, async { lower.await }).await {
             Ok(lowered) => lowered.map(drop).map_err(|error| unavailable(&error)),
+            Err(_) => Err(StoreError::Unavailable("no answer in time".to_owned())),
+        }
+    }
+
+    async fn set_format(&self, format: Format) -> Result<()> {
+        let meta = self.inner.internal_collection("squall_meta");
+        let set = meta
+            .update_one(doc! {"_id": "format"}, doc! {"$set": {"format": format as i64}})
+            .write_concern(majority(self.inner.deadline));
+        match timeout(self.inner.deadline, async { set.await }).await {
+            Ok(set) => set.map(drop).map_err(|error| unavailable(&error)),
             Err(_) => Err(StoreError::Unavailable("no answer in time".to_owned())),
         }
     }

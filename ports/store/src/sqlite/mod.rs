@@ -31,7 +31,7 @@ mod writer_thread;
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -44,7 +44,7 @@ use crate::error::{Result, StoreError};
 use crate::histogram::{Histogram, StepCount};
 use crate::keys::{check_query, kind_of};
 use crate::limits::check_batch;
-use crate::port::{Document, Store};
+use crate::port::{Document, Format, Store};
 use crate::query::{Condition, Query};
 pub use checkpoint::Checkpoints;
 pub use connect::ConnectOptions;
@@ -326,6 +326,11 @@ impl Store for SqliteStore {
 
     fn set_low_on_space(&self, is_low: bool) {
         self.is_low_on_space.store(is_low, Ordering::Relaxed);
+    }
+
+    async fn set_format(&self, format: Format) -> Result<()> {
+        let statement = Statement::new(&schema::set_format(format), []);
+        self.write(Work::Run(vec![statement], WriteOutcome::Inserted), 0).await.map(drop)
     }
 
     async fn health_check(&self) -> Result<()> {

@@ -8,10 +8,7 @@ use super::error::OpenError;
 use super::statement::Statement;
 use super::table::{Table, Tables, column};
 use crate::error::{Result, StoreError};
-
-/// Format of the database. Increment it when an older version could no longer read or write correctly. New collections,
-/// fields and indexes don't require it.
-pub(super) const SCHEMA_VERSION: i64 = 1;
+use crate::port::Format;
 
 const INTERNAL_TABLES_SQL: &str = "
     CREATE TABLE IF NOT EXISTS squall_meta (name TEXT PRIMARY KEY NOT NULL, value INTEGER NOT NULL) STRICT;
@@ -46,14 +43,16 @@ pub(super) fn prepare(connection: &Connection, tables: &Tables) -> Result<(), Op
 
 fn check_format(connection: &Connection) -> Result<(), OpenError> {
     let found = connection.query_one("SELECT value FROM squall_meta WHERE name = 'format'", [], |row| row.get(0));
+    let known = Format::LATEST as i64;
     match found.optional().map_err(StoreError::from)? {
-        Some(found) if found > SCHEMA_VERSION => Err(OpenError::Newer { found, known: SCHEMA_VERSION }),
-        Some(SCHEMA_VERSION) => Ok(()),
-        _ => {
-            let sql = format!("INSERT OR REPLACE INTO squall_meta (name, value) VALUES ('format', {SCHEMA_VERSION})");
-            Ok(run(connection, &sql)?)
-        }
+        Some(found) if found > known => Err(OpenError::Newer { found, known }),
+        Some(_) => Ok(()),
+        None => Ok(run(connection, &set_format(Format::Initial))?),
     }
+}
+
+pub(super) fn set_format(format: Format) -> String {
+    format!("INSERT OR REPLACE INTO squall_meta (name, value) VALUES ('format', {})", format as i64)
 }
 
 fn create_tables(connection: &Connection, tables: &Tables) -> Result<()> {
