@@ -13,6 +13,7 @@ mod keys;
 mod layout;
 mod progress;
 mod restore;
+pub mod resumption;
 mod scratch;
 mod sealed;
 mod servers;

@@ -12,10 +12,11 @@ use store::{SqliteStore, Store};
 use workflow_state::WorkflowState as _;
 
 use crate::layout::{KEY, PREVIOUS, SAVING, SEALED, STAGING, STORE, WORKFLOWS};
+use crate::resumption::{self, Resumption};
 use crate::scratch::Scratch;
 use crate::sealed::Secrets;
-use crate::swap::Journal;
-use crate::{Installation, Progress, archive, blocking, keys, servers, swap, virtualenvs};
+use crate::swap::{self, Journal};
+use crate::{Installation, Progress, archive, blocking, keys, servers, virtualenvs};
 
 #[derive(Debug, Clone, Default)]
 pub struct RestoreOptions {
@@ -25,13 +26,17 @@ pub struct RestoreOptions {
     pub without_secrets: bool,
     /// Replace only the state of workflows, which must be on a server.
     pub workflows_only: bool,
+    /// Let timers catch up on their ticks since the backup.
+    pub catch_up: bool,
+    /// The name of this node, if all nodes are to be cordoned.
+    pub hold: Option<String>,
 }
 
 /// Archive that has been unpacked and checked. Nothing of the installation has changed yet.
 #[derive(Debug)]
 pub struct Staged {
     scratch: Scratch,
-    workflows_only: bool,
+    options: RestoreOptions,
     pub losses: Losses,
 }
 
@@ -50,6 +55,7 @@ pub struct Restored {
     pub previous: Option<PathBuf>,
     /// Number of documents that were left out because they can't be read.
     pub unreadable: u64,
+    pub resumption: Resumption,
 }
 
 /// Unpacks an archive into the data directory, checks it, and makes its secrets readable for the installation. The node
@@ -73,7 +79,7 @@ pub async fn stage(
     let losses = losses?;
     let (dir, own) = (dir.to_owned(), installation.clone());
     blocking(move || virtualenvs::relocate(&dir, &own.data_dir).and_then(|()| swap::prepare(&dir, &own))).await?;
-    Ok(Staged { scratch, workflows_only: options.workflows_only, losses })
+    Ok(Staged { scratch, options: options.clone(), losses })
 }
 
 fn unpack(file: &Path, data_dir: &Path, progress: &Progress) -> Result<Scratch> {
@@ -163,12 +169,16 @@ impl Staged {
             Some(store) => servers::ensure_unused(store, progress).await?,
             None => None,
         };
+        let resumption = self.plan_resumption(installation).await?;
         let data_dir = installation.data_dir.clone();
         let earlier = blocking(move || Journal::read(&data_dir)).await?;
         // After an incomplete restore on another node, the servers have nothing that is worth keeping.
         let has_data = owner.as_ref().is_none_or(|owner| owner.group != StoreOwner::RESTORE);
         let is_store_intact = earlier.as_ref().map_or(has_data, |journal| journal.workflows_only);
-        ensure!(is_store_intact || !self.workflows_only, "another restore is incomplete: repeat that one first");
+        ensure!(
+            is_store_intact || !self.options.workflows_only,
+            "another restore is incomplete: repeat that one first"
+        );
         let journal = match earlier.clone() {
             Some(journal) => journal,
             None => {
@@ -184,20 +194,40 @@ impl Staged {
         if mark.is_err() && earlier.is_none() {
             tokio::fs::remove_dir_all(&previous).await?;
         }
-        let replace = self.replace(installation, Journal { workflows_only: self.workflows_only, ..journal }, progress);
+        let replace =
+            self.replace(installation, Journal { workflows_only: self.options.workflows_only, ..journal }, progress);
         let replaced = match mark? {
             Some(mark) => mark.hold(replace).await,
             None => replace.await,
         };
         let unreadable = replaced.context("the restore is incomplete, and nodes won't start until you repeat it")?;
         let has_previous = tokio::fs::remove_dir(&previous).await.is_err();
-        Ok(Restored { previous: has_previous.then_some(previous), unreadable })
+        Ok(Restored { previous: has_previous.then_some(previous), unreadable, resumption })
+    }
+
+    /// Prepares the unpacked store for continuing now.
+    async fn plan_resumption(&self, installation: &Installation) -> Result<Resumption> {
+        let (store, now) = (servers::open_store(self.scratch.path()).await?, SystemClock.now());
+        let plan = async {
+            let mut plan =
+                Resumption { unfinished: resumption::count_unfinished(&store).await?, ..Resumption::default() };
+            if !self.options.catch_up {
+                plan.skipped = resumption::skip_ticks(&store, now).await?;
+            }
+            if let Some(node) = &self.options.hold {
+                plan.held_nodes = resumption::hold(&store, installation.store.as_deref(), node, now).await?;
+            }
+            Ok(plan)
+        };
+        let plan = plan.await;
+        store.close().await;
+        plan
     }
 
     async fn replace(&self, installation: &Installation, journal: Journal, progress: &Progress) -> Result<u64> {
         let (data_dir, written) = (installation.data_dir.clone(), journal.clone());
         blocking(move || written.write(&data_dir)).await?;
-        if self.workflows_only {
+        if self.options.workflows_only {
             let without_store = Installation { store: None, ..installation.clone() };
             servers::upload(&without_store, self.scratch.path(), progress).await?;
             return blocking(move || Journal::remove(&without_store.data_dir)).await.map(|()| 0);

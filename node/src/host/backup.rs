@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use backup::resumption::{MAX_COUNTED_TICKS, Resumption, SkippedTicks};
 use backup::{Installation, Progress, RestoreOptions, Restored, Staged};
 use clap::Args;
 use tokio::time::timeout;
@@ -53,6 +54,12 @@ pub struct RestoreArguments {
     /// Restore only the state of workflows, for a cluster whose PostgreSQL was replaced.
     #[arg(long, conflicts_with = "files_only")]
     workflows_only: bool,
+    /// Cordon all nodes, so that you can review unfinished executions before any action starts.
+    #[arg(long, conflicts_with_all = ["files_only", "workflows_only"])]
+    hold: bool,
+    /// Let timers catch up on the time since the backup. Use it if Squall hasn't run since.
+    #[arg(long, conflicts_with_all = ["files_only", "workflows_only"])]
+    catch_up: bool,
     /// Only check that the archive is intact and that its secrets can be read.
     #[arg(long)]
     dry_run: bool,
@@ -113,6 +120,8 @@ pub async fn restore(arguments: &RestoreArguments) -> Result<()> {
         key: arguments.key.clone(),
         without_secrets: arguments.without_secrets,
         workflows_only: arguments.workflows_only,
+        catch_up: arguments.catch_up,
+        hold: arguments.hold.then(|| config.node_name()),
     };
     let progress = Progress::new(stop);
     let restore = async {
@@ -166,7 +175,27 @@ fn report(restored: &Restored, arguments: &RestoreArguments, installation: &Inst
         false => print(&format!("{dir} has the data of {file}."))?,
     }
     warn_of_unreadable(restored.unreadable);
-    Ok(())
+    if arguments.files_only || arguments.workflows_only { Ok(()) } else { report_resumption(&restored.resumption) }
+}
+
+fn report_resumption(Resumption { skipped, unfinished, held_nodes }: &Resumption) -> Result<()> {
+    if !skipped.is_empty() {
+        print("Timers resume from now. These runs were due after the backup, and are skipped:")?;
+    }
+    for SkippedTicks { rule, count, first, last } in skipped {
+        print(&match *count {
+            1 => format!("  {rule}: the run at {first}"),
+            MAX_COUNTED_TICKS.. => format!("  {rule}: all runs from {first} to {last}"),
+            _ => format!("  {rule}: {count} runs from {first} to {last}"),
+        })?;
+    }
+    if *unfinished > 0 {
+        print(&format!("Executions that were unfinished at the time of the backup: {unfinished}"))?;
+    }
+    if !held_nodes.is_empty() {
+        print("No action will start. With Squall running, cancel the executions that must not continue. Then run:")?;
+    }
+    held_nodes.iter().try_for_each(|node| print(&format!("  squall cluster uncordon {node}")))
 }
 
 fn warn_of_lost_secrets(names: &[String]) {
