@@ -25,3 +25,4 @@ mod schedule;
 mod silent_coordinator;
 mod start_checks;
 mod timers;
+mod year;

@@ -215,10 +215,10 @@ async fn bad_credentials_are_refused_and_not_logged() -> Result<()> {
 }
 
 /// A small tmpfs, unmounted when dropped.
-struct SmallDisk(tempfile::TempDir);
+pub struct SmallDisk(pub tempfile::TempDir);
 
 impl SmallDisk {
-    fn mount(megabytes: u32) -> Option<Self> {
+    pub fn mount(megabytes: u32) -> Option<Self> {
         let dir = tempfile::tempdir().ok()?;
         let size = format!("size={megabytes}m");
         let mounted = Command::new("mount").args(["-t", "tmpfs", "-o", &size, "tmpfs"]).arg(dir.path()).status();

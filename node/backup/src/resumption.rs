@@ -42,9 +42,12 @@ pub async fn skip_ticks(store: &dyn Store, now: Timestamp) -> Result<Vec<Skipped
         let trigger = store.find_first::<Trigger>(&Query::eq("ref", rule.trigger.as_str())).await?;
         let Some(timer) = trigger.filter(|trigger| trigger.is_timer()) else { continue };
         let Ok(schedule) = Schedule::parse(&timer.type_ref, &timer.parameters, timer.created_at) else { continue };
-        // The cursor lags behind the latest ticks.
+        // The cursor lags behind the latest ticks, whose times are rounded down to milliseconds.
         let latest = Query::eq("trigger", rule.trigger.as_str()).order(store::Order::Desc("occurrence_time"));
-        let latest = store.find_first::<model::TriggerInstance>(&latest).await?.map(|tick| tick.occurrence_time);
+        let latest = store
+            .find_first::<model::TriggerInstance>(&latest)
+            .await?
+            .map(|tick| tick.occurrence_time.saturating_add(std::time::Duration::from_micros(999)));
         let after = fired.max(timer.restarted_at.max(latest).unwrap_or(timer.created_at));
         if let Some((first, last)) = schedule.next_after(after).zip(schedule.latest_between(after, now)) {
             let count = schedule.count_between(after, now, MAX_COUNTED_TICKS);
@@ -66,6 +69,12 @@ pub async fn hold(
     now: Timestamp,
 ) -> Result<BTreeSet<String>> {
     let mut nodes = BTreeSet::from([own.to_owned()]);
+    // A single node may get its name from an environment that this command doesn't have.
+    if present.is_none() {
+        nodes.extend(
+            store.find_all::<model::NodeReport>(&Query::all()).await?.into_iter().map(|report| report.doc.node),
+        );
+    }
     if let Some(present) = present {
         let mut states = present.find_all::<NodeState>(&Query::all()).await?;
         // The servers may have been replaced by empty ones.

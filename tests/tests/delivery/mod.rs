@@ -4,6 +4,7 @@ mod chat;
 mod incidents;
 mod mail;
 mod truth;
+mod unattended;
 mod webhooks;
 
 use std::time::Duration;
