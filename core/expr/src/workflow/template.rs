@@ -92,8 +92,9 @@ pub(super) fn inline(text: &str, scope: &Scope<'_>) -> Result<Evaluated, RawEval
     if value.is_undefined() {
         return Err(RawEvalError::Unresolved(text.to_owned()));
     }
-    // A part of a list, such as `list[1:]`, is computed lazily.
-    let is_list = value.kind() == ValueKind::Seq || value.kind() == ValueKind::Iterable && text.ends_with(']');
+    // A part of a list, such as `list[1:]`, and a sum of lists are computed lazily.
+    let is_lazy_list = || text.ends_with(']') || text.contains('+') && value.len().is_some();
+    let is_list = value.kind() == ValueKind::Seq || value.kind() == ValueKind::Iterable && is_lazy_list();
     Ok(Evaluated { value: export(&value)?, is_list, changes: template.compiled.changes })
 }
 
