@@ -22,6 +22,7 @@ pub mod rule;
 pub mod runner;
 pub mod schema;
 pub mod secrets;
+pub mod suggest;
 pub mod text;
 pub mod time;
 pub mod trigger;

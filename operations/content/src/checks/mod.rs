@@ -9,7 +9,6 @@ mod resources;
 mod routes;
 pub mod runner_names;
 mod secret_references;
-pub(crate) mod suggest;
 mod team_limits;
 mod webhooks;
 

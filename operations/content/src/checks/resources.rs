@@ -11,10 +11,12 @@ use domain::services::catalog::durations::with_plain_defaults;
 use model::resource::to_object;
 use model::schema::{check_overrides, check_parameter_schemas, validate, validate_parameters};
 use model::time::window::Window;
-use model::{Action, ActionAlias, Id, Object, Policy, Resource, RunnerType, SensorType, Timestamp, TriggerType};
+use model::{
+    Action, ActionAlias, Id, Object, Policy, Resource, RunnerType, SensorType, Timestamp, TriggerType, suggest,
+};
 use serde_json::{Value, json};
 
-use super::{invalid, object, runner_names, suggest, text};
+use super::{invalid, object, runner_names, text};
 use crate::builtin;
 
 pub(super) fn check(schema: &Value, source: &Object) -> Result<()> {

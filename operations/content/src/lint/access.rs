@@ -5,14 +5,14 @@ use auth::rbac::teams::names_team;
 use domain::executions::wait::inquiry;
 use domain::{Result, Services};
 use model::schema::ChoiceSource;
-use model::{Role, Teams};
+use model::{Role, Teams, suggest};
 use serde_json::Value;
 use store::{Query, StoreExt};
 
 use super::findings::Place;
 use super::report::Code;
 use super::{Run, choices};
-use crate::checks::{TeamLimits, suggest};
+use crate::checks::TeamLimits;
 
 /// The reader of the findings of a pack without a team.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -3,14 +3,13 @@
 use domain::executions::wait::{approval, approval_settings};
 use domain::services::catalog::durations::convert_durations;
 use model::schema::{MASK, validate_parameters};
-use model::{Action, Object};
+use model::{Action, Object, suggest};
 use serde_json::Value;
 
 use super::findings::{Findings, Place};
 use super::known::Known;
 use super::report::Code;
 use super::{code, secret_references};
-use crate::checks::suggest;
 
 /// A place that runs an action.
 #[derive(Debug)]

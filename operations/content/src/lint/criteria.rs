@@ -3,13 +3,13 @@
 use api::file_schemas::FileKind;
 use expr::criteria::{operator_names, pattern_seconds};
 use expr::jsonpath::JsonPath;
+use model::suggest;
 use pycompat::regex::{Flags, LazyRegex};
 use serde_json::Value;
 
 use super::findings::{Findings, Place};
 use super::report::Code;
 use super::templates::Scope;
-use crate::checks::suggest;
 use crate::file_schemas;
 
 pub const SEARCH_CONDITIONS: [&str; 4] = ["all", "any", "all2any", "any2any"];

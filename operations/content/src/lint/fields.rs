@@ -1,10 +1,10 @@
 //! Check for unknown fields, by the schemas that editors get.
 
+use model::suggest;
 use serde_json::Value;
 
 use super::findings::{Findings, Place};
 use super::report::Code;
-use crate::checks::suggest;
 
 /// Reports unknown fields. One that the schema forbids is corrected or removed, so that the other checks find the
 /// remaining mistakes, and not its consequences. One that it tolerates is ignored, which is a warning.

@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use domain::{DomainError, Result, Services};
 use model::schema::effective_parameters;
-use model::{Action, Object, RunnerType, Timestamp, TriggerType};
+use model::{Action, Object, RunnerType, Timestamp, TriggerType, suggest};
 use store::{Query, StoreExt};
 
 use super::findings::{Findings, Place};
 use super::report::{Code, Severity};
-use crate::checks::suggest;
 
 /// Runner types by name.
 pub type Runners = HashMap<String, RunnerType>;

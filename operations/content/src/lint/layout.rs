@@ -6,13 +6,13 @@ use std::path::{Component, Path, PathBuf};
 use api::file_schemas::FileKind;
 use budget::Budget;
 use model::runner::Capabilities;
+use model::suggest;
 
 use super::actions;
 use super::findings::{Findings, Place};
 use super::report::Code;
 use super::source::{FOLDERS, Metadata, PackSource};
 use crate::checks::runner_names;
-use crate::checks::suggest;
 
 /// Returns the current name of the runner type in a file; empty if there is none.
 pub fn runner(file: &Metadata) -> &str {

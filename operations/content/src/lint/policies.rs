@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::file_schemas::FileKind;
 use model::schema::validate_parameters;
+use model::suggest;
 use model::time::window::Window;
 use serde_json::{Value, json};
 
@@ -15,7 +16,7 @@ use super::source::{Metadata, PackSource, report_violation};
 use super::workflows::Workflow;
 use super::{fields, layout};
 use crate::builtin;
-use crate::checks::{convert_policy_durations, suggest};
+use crate::checks::convert_policy_durations;
 
 /// Checks the action of a policy, and the parameters that its attributes name.
 pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {

@@ -11,6 +11,7 @@ use std::time::Duration;
 use api::file_schemas::FileKind;
 use budget::Budget;
 use futures::future::join_all;
+use model::suggest;
 use regex::Regex;
 use serde::Deserialize;
 use tokio::io::AsyncWriteExt;
@@ -20,7 +21,6 @@ use super::findings::{Findings, Place};
 use super::report::{Code, Severity};
 use super::source::PackSource;
 use super::{code, layout, templates};
-use crate::checks::suggest;
 use crate::error::{InstallError, blocking};
 use crate::revisions::draft::Draft;
 

@@ -6,7 +6,7 @@ use api::file_schemas::FileKind;
 use budget::Budget;
 use domain::DomainError;
 use model::route::NOTIFY_ACTION;
-use model::{NamePattern, Route, Timestamp};
+use model::{NamePattern, Route, Timestamp, suggest};
 use serde_json::Value;
 
 use super::calls::Call;
@@ -15,7 +15,7 @@ use super::known::Known;
 use super::report::Code;
 use super::source::{Metadata, PackSource};
 use super::templates::{Scope, check_config};
-use crate::checks::{self, suggest};
+use crate::checks;
 use crate::pack_dir::read_object;
 
 pub fn check(route: &Metadata, source: &PackSource, known: &Known, findings: &mut Findings) {

@@ -1,8 +1,8 @@
 //! Checks of rules, and of the webhooks that they listen to.
 
 use api::file_schemas::FileKind;
-use model::TriggerType;
 use model::schema::validate;
+use model::{TriggerType, suggest};
 use serde_json::Value;
 
 use super::calls::Call;
@@ -12,7 +12,6 @@ use super::report::Code;
 use super::source::{Metadata, PackSource, report_violation};
 use super::templates::{self, PARAMETER_VARIABLES, Scope};
 use super::{code, criteria, fields, pools};
-use crate::checks::suggest;
 
 pub const WEBHOOK: &str = "core.st2.webhook";
 pub const WEBHOOK_FIELDS: [&str; 5] = ["body", "headers", "headers_lower", "cloudevent", "query"];

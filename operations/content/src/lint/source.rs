@@ -8,7 +8,7 @@ use api::file_schemas::FileKind;
 use budget::Budget;
 use domain::DomainError;
 use model::schema::{SchemaError, check_parameter_schemas, validate};
-use model::{Edition, Object, PackBehavior, Timestamp};
+use model::{Edition, Object, PackBehavior, Timestamp, suggest};
 use serde_json::Value;
 
 use super::files::PackFiles;
@@ -16,7 +16,6 @@ use super::findings::{Findings, Place};
 use super::known::{PackInterface, Runners};
 use super::report::{Code, Severity};
 use super::{fields, routes, secret_references};
-use crate::checks::suggest;
 use crate::pack_dir::{PackDir, is_pack_ref, read_object};
 use crate::{Kind, checks, file_schemas};
 

@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use expr::RenderError;
+use model::suggest;
 use regex::Regex;
 use serde_json::Value;
 
@@ -10,7 +11,6 @@ use super::code::{self, KeyAccess};
 use super::findings::{Findings, Place};
 use super::known::Known;
 use super::report::{Code, Severity};
-use crate::checks::suggest;
 
 /// Variables that the templates in all parameters have.
 pub const PARAMETER_VARIABLES: [&str; 3] = ["st2kv", "action_context", "config_context"];

@@ -1,10 +1,10 @@
 //! Checks of action chains.
 
+use model::suggest;
 use serde_json::Value;
 use workflow::chain::{Definition, NODE_KEYS};
 
 use super::Workflow;
-use crate::checks::suggest;
 use crate::lint::calls::Call;
 use crate::lint::code::Notation;
 use crate::lint::findings::{Findings, Place};

@@ -1,8 +1,9 @@
 //! Checks for names that a workflow's Jinja reads, and that nothing defines. The branch that has one may never run, and the
 //! workflow starts all the same, so they are warnings.
 
+use model::suggest;
+
 use super::Workflow;
-use crate::checks::suggest;
 use crate::lint::code;
 use crate::lint::findings::{Findings, Place};
 use crate::lint::report::Code;

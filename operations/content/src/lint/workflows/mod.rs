@@ -16,7 +16,7 @@ use api::file_schemas::FileKind;
 use api::workflows::{WorkflowFault, WorkflowFaultKind, WorkflowFaultSeverity};
 use budget::Budget;
 use domain::{Result, Services};
-use model::{Action, PackBehavior, WorkflowLanguage};
+use model::{Action, PackBehavior, WorkflowLanguage, suggest};
 use pycompat::yaml::Outline;
 use serde_json::Value;
 use workflow::orquesta::{FaultCause, InspectionFault};
@@ -30,7 +30,6 @@ use super::report::{Code, Severity};
 use super::source::{Metadata, PackSource};
 use super::{layout, shell, templates};
 use crate::PackDir;
-use crate::checks::suggest;
 use crate::error::blocking;
 use crate::revisions::activation;
 

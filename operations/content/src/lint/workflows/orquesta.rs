@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use api::file_schemas::FileKind;
-use model::PackBehavior;
+use model::{PackBehavior, suggest};
 use regex::Regex;
 use serde_json::Value;
 use workflow::orquesta::spec::{Misread, delay_seconds, misread_pairs, split_pairs};
 use workflow::orquesta::{Assignment, COMMANDS, Definition, Document, Graph, LoadError, Task, inspect};
 
 use super::{Workflow, after_fail, inquiries, jinja_names, waits};
-use crate::checks::suggest;
 use crate::file_schemas;
 use crate::lint::calls::Call;
 use crate::lint::code::{self, Notation};
