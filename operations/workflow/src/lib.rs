@@ -7,3 +7,4 @@ pub mod chain;
 pub mod engine;
 pub mod mistral;
 pub mod orquesta;
+pub mod steps;

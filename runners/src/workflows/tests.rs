@@ -131,6 +131,7 @@ fn order(parent: Id, name: &str, action: &str) -> ChildExecutionRequest {
         again: None,
         cleanup: None,
         settings: None,
+        step: None,
         mistral: None,
     }
 }

@@ -31,6 +31,7 @@ pub fn runner_type(name: &str) -> RunnerType {
 pub fn action(reference: &str, runner: &str, parameters: Value) -> Action {
     let (pack, name) = reference.split_once('.').unwrap();
     Action {
+        step_source: None,
         id: fresh_id(),
         uid: Action::uid_of(pack, name),
         reference: reference.to_owned(),

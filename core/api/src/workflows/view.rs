@@ -166,6 +166,8 @@ pub struct WorkflowTask {
     /// `TASK__tNUMBER`, and Mistral `TASK`.
     #[serde(default, deserialize_with = "double_option::deserialize")]
     pub before: Option<Option<BTreeMap<String, u32>>>,
+    /// `true` for a step whose condition was false, or whose list was empty. Its status is `succeeded`.
+    pub skipped: Option<bool>,
     /// Number of items, once the task has completed.
     #[serde(default, deserialize_with = "double_option::deserialize")]
     pub items: Option<Option<usize>>,
@@ -191,6 +193,7 @@ impl WorkflowTask {
             started: None,
             ended: None,
             before: None,
+            skipped: None,
             items: None,
             item_counts: None,
             workflow: None,

@@ -126,6 +126,16 @@ fn route(value: Option<Jinja>) -> Option<u32> {
 
 /// Returns the function of this name, if it is one that reads the scope.
 pub(super) fn function(name: &str, scope: &Scope<'_>, template: &Template, lookups: &Arc<Lookups>) -> Option<Jinja> {
+    if scope.is_steps() {
+        let value = match name {
+            "steps" => Some(scope.tasks.steps(template.steps())),
+            "item" if scope.item.is_some() => scope.item.map(Into::into),
+            _ => scope.tasks.variable(name),
+        };
+        if value.is_some() || !super::steps::FUNCTIONS.contains(&name) {
+            return value.map(|value| template.variable(data_to_jinja(Data::from(&value))));
+        }
+    }
     let lookups = lookups.clone();
     if let Some(function) = scope.find_mistral_function(name) {
         return Some(Jinja::from_function(move |args: Args| call_mistral(function, &lookups, args)));

@@ -7,6 +7,7 @@ mod functions;
 mod inspection;
 mod marked;
 pub(crate) mod scope;
+pub mod steps;
 mod structure;
 pub(crate) mod template;
 mod text;
@@ -84,6 +85,7 @@ struct Walk<'a> {
 impl Walk<'_> {
     fn value(&mut self, value: &Value) -> Result<Traced, EvalError> {
         Ok(match value {
+            Value::String(text) if self.scope.is_steps() => steps::evaluate(text, self.scope)?,
             Value::String(text) => {
                 let Traced { value: marked, is_untrusted } = text::evaluate(text, self.scope)?;
                 if let Some(fragments) = &mut self.fragments {
@@ -122,7 +124,7 @@ impl Walk<'_> {
         let (mut values, mut untrusted) = (JsonMap::new(), BTreeSet::new());
         for (name, field) in fields {
             let (name, is_name_untrusted) = match text::language(name) {
-                Some(_) if !self.scope.is_mistral() => {
+                Some(_) if self.scope.tasks.dialect() == Dialect::Orquesta => {
                     let Traced { value: name, is_untrusted } = text::evaluate(name, self.scope)?;
                     (pycompat::to_str(&parse(name.value)?), is_untrusted)
                 }
@@ -142,7 +144,7 @@ impl Walk<'_> {
 /// mapping's view. Returns the error of the first expression that fails.
 pub fn evaluate_list(value: &Value, scope: &Scope<'_>) -> Result<Option<Traced<Vec<Value>>>, EvalError> {
     let (Traced { value, is_untrusted }, is_list) = match value {
-        Value::String(text) => {
+        Value::String(text) if !scope.is_steps() => {
             let Traced { value: marked, is_untrusted } = text::evaluate(text, scope)?;
             (Traced { value: marked.value, is_untrusted }, marked.is_list)
         }

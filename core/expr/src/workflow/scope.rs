@@ -39,6 +39,8 @@ pub enum Dialect {
     Orquesta,
     /// `$` and `_` stand for the context, results aren't evaluated again, and keys of mappings aren't evaluated.
     Mistral,
+    /// That of [lists of steps](super::steps).
+    Steps,
 }
 
 /// A function that only Mistral has: its name and its parameters, all of which are optional.
@@ -70,6 +72,16 @@ pub trait Tasks: fmt::Debug {
     /// if it isn't given. Fails with a message for the author of the workflow.
     fn mistral_function(&self, name: &str, _arguments: &[Value]) -> Result<Value, String> {
         Err(format!("There is no function \"{name}\"."))
+    }
+
+    /// In a list of steps, returns a parameter, or the `item` of the step around the list.
+    fn variable(&self, _name: &str) -> Option<Json> {
+        None
+    }
+
+    /// In a list of steps, returns the value of `steps`: with at least these steps, or with all.
+    fn steps(&self, _only: Option<&[String]>) -> Json {
+        Json::default()
     }
 
     /// Returns `true` if the workflow has `on_failure` or `finally`.
@@ -113,6 +125,10 @@ impl<'a> Scope<'a> {
     /// Evaluates `ctx()`.
     pub(crate) fn visible(&self) -> impl Iterator<Item = (&'a String, Data<'a>)> {
         self.ctx.iter().filter(|(name, _)| !name.starts_with("__"))
+    }
+
+    pub(crate) fn is_steps(&self) -> bool {
+        self.tasks.dialect() == Dialect::Steps
     }
 
     pub(crate) fn is_mistral(&self) -> bool {

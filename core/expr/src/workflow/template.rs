@@ -1,6 +1,6 @@
 //! Jinja in workflows: the top level has only functions, and undefined results are detected after the evaluation.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use fancy_regex::Regex;
 use minijinja::value::ValueKind;
@@ -50,6 +50,7 @@ pub(super) struct Template {
     compiled: Compiled,
     /// Variables of the context that it names, if it reads no others.
     pub(super) only: Option<Vec<String>>,
+    steps: OnceLock<Option<Vec<String>>>,
 }
 
 type Cache = TextCache<Result<Arc<Template>, RawEvalError>>;
@@ -65,13 +66,24 @@ impl Template {
         cache.get_or_compile(text, || {
             let compiled = Compiled::new(&ENV, source)?;
             let only = if compiled.changes { None } else { spelled_variables(text) };
-            Ok(Arc::new(Self { compiled, only }))
+            Ok(Arc::new(Self { compiled, only, steps: OnceLock::new() }))
         })
     }
 
     fn evaluate(&self, scope: &Scope<'_>) -> Result<Jinja, RawEvalError> {
         self.compiled
             .evaluate(&|name, lookups| functions::function(name, scope, self, lookups), &|lookup| scope.answer(lookup))
+    }
+
+    /// Returns the members of `steps` that it names, if it reads no others.
+    pub(super) fn steps(&self) -> Option<&[String]> {
+        let find = || {
+            crate::member_paths(&self.compiled.written, "steps")?
+                .into_iter()
+                .map(|path| path.into_iter().next())
+                .collect()
+        };
+        self.steps.get_or_init(find).as_deref()
     }
 
     /// Returns `true` if the template may use this name as a function.
@@ -102,6 +114,15 @@ pub(super) fn inline(text: &str, scope: &Scope<'_>) -> Result<Evaluated, RawEval
 pub(super) fn block(text: &str, scope: &Scope<'_>) -> Result<String, RawEvalError> {
     let rendered = Template::new(Source::Template(text))?.evaluate(scope)?;
     Ok(rendered.as_str().unwrap_or_default().to_owned())
+}
+
+pub(super) fn is_valid_expression(text: &str) -> bool {
+    Template::new(Source::Expression(text)).is_ok()
+}
+
+/// Returns the variables and functions that a text names.
+pub(super) fn context_names(text: &str) -> Result<Vec<String>, RawEvalError> {
+    Ok(Template::new(Source::Template(text))?.compiled.names.clone())
 }
 
 /// Compiles a text without evaluating it.

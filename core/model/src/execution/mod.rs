@@ -215,6 +215,13 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 impl Execution {
+    /// Returns the action whose rights and state apply: for the script or nested list of a step, that of its workflow.
+    pub fn registered_action(&self) -> &str {
+        let task = self.context.task().filter(|_| self.parent.is_some()).and_then(|link| link.task_name.as_deref());
+        let parts = self.action.rsplit_once(crate::Action::STEP_SEPARATOR);
+        parts.filter(|(_, step)| Some(*step) == task).map_or(&self.action, |(workflow, _)| workflow)
+    }
+
     /// Names the action for people, with the workflow or rule that it belongs to.
     pub fn label(&self) -> String {
         match (&self.root_action, &self.cause) {

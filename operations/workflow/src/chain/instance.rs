@@ -328,6 +328,7 @@ impl Chain {
             again: None,
             cleanup: None,
             settings: None,
+            step: None,
             mistral: None,
         }));
     }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::orquesta::{CleanupSection, Status};
+use crate::steps::StepRequest;
 
 /// Effect of a step. Effects are carried out in order.
 #[derive(Debug, Clone, PartialEq)]
@@ -186,6 +187,8 @@ pub struct ChildExecutionRequest {
     /// Snapshot of the pack's settings, if the step that computed the input has read them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<Id>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub step: Option<Box<StepRequest>>,
 }
 
 impl ChildExecutionRequest {

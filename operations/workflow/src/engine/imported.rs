@@ -243,6 +243,7 @@ fn task_state(task: StoredTask, execution: Option<&ImportedTask>, lists: &mut Co
     let completed = execution.filter(|_| status.is_completed());
     let published = task.ctxs.out.iter().next_back();
     TaskState {
+        is_skipped: false,
         unstarted_items: [].into(),
         attempted_items: [].into(),
         is_superseded: false,
@@ -283,6 +284,7 @@ fn staged_task(staged: StoredStaged, instances: &Instances<'_>, lists: &mut Cont
         items
     });
     StagedTask {
+        is_skipped: false,
         named_items: Default::default(),
         ctx_in: lists.number(&staged.ctxs.incoming),
         id: staged.id,

@@ -173,6 +173,7 @@ struct TaskBody {
     prev: Option<BTreeMap<String, u32>>,
     /// Statuses of the items, once the task has completed.
     items: Option<Vec<String>>,
+    is_skipped: Option<bool>,
 }
 
 async fn shown_task(loader: &Loader<'_>, task: Task) -> Result<WorkflowTask> {
@@ -185,6 +186,7 @@ async fn shown_task(loader: &Loader<'_>, task: Task) -> Result<WorkflowTask> {
         started: body.started,
         ended: body.ended,
         before: Some(body.prev),
+        skipped: body.is_skipped,
         items: Some(body.items.as_ref().map(Vec::len)),
         item_counts: Some(body.items.map(count_by_status)),
         ..WorkflowTask::new(Some(task.id), task.task, status(loader, &task.status)?)

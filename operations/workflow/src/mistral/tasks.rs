@@ -111,6 +111,7 @@ impl Instance {
             again: None,
             cleanup: None,
             settings: None,
+            step: None,
             mistral: Some(self.invocations[task.route as usize].workflow.as_str().into()),
         };
         self.running.insert(id, ActiveExecution { caller, ad_hoc, output, waits: None });

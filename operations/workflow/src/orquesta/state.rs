@@ -118,6 +118,9 @@ pub struct TaskState {
     /// Set once its deadline or the workflow's has passed. It starts nothing more, and fails when its executions have ended.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_timed_out: bool,
+    /// Set for a step whose condition is false, or whose list is empty. It succeeds without an execution.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_skipped: bool,
     /// The staged task's [`item_values`](StagedTask::item_values), once the task has completed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item_values: Option<Arc<[Value]>>,
@@ -159,6 +162,9 @@ pub struct StagedTask {
     /// Set if the task runs although the workflow has failed, because the command `fail` was triggered together with
     /// it.
     pub run_on_fail: bool,
+    /// Set for a step whose condition is false, or whose list is empty. It succeeds without an execution.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_skipped: bool,
     /// Set for a retry: its delay in seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry_delay: Option<i64>,

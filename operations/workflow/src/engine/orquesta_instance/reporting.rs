@@ -83,8 +83,13 @@ impl OrquestaInstance {
         }
         let show = |error: &ErrorEntry| {
             let mut shown = error.to_json();
+            let is_allowed = error.task_id.as_ref().is_some_and(|task| {
+                self.conductor.step(task).is_some()
+                    && self.conductor.find_task(task, 0).is_some_and(|(_, task)| task.next.values().any(|fired| *fired))
+            });
             // Errors of expressions have no result.
             if error.result.is_some() && error.task_id.as_ref().and_then(|task| has_succeeded.get(task)) == Some(&true)
+                || is_allowed
             {
                 shown.insert("recovered", json!(true));
             }

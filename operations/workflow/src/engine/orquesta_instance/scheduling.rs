@@ -181,6 +181,7 @@ impl OrquestaInstance {
                 mistral: None,
                 cleanup: self.conductor.section(),
                 settings: None,
+                step: self.conductor.step_request(&task).map(Box::new),
             };
             self.running
                 .insert(id, ActiveExecution { task: task.to_string(), route, item, waits: None, is_late: false });

@@ -126,6 +126,10 @@ impl Conductor {
     fn initial_context(&mut self, parent: Object, given: &Object, env: Env<'_>) -> (Context, Vec<EvalError>) {
         let mut context = Context::from(parent);
         let mut failures = Vec::new();
+        if self.is_steps() {
+            context.insert(super::steps::INPUTS.to_owned(), Context::compact(given.clone().into()));
+            return (context, failures);
+        }
         let program = self.program.clone();
         let Definition { inputs, vars, .. } = &program.definition;
         let assignments = inputs.iter().map(|input| (input, true)).chain(vars.iter().map(|var| (var, false)));
@@ -200,7 +204,8 @@ impl Conductor {
 
     /// Adds an entry to the error log, unless the log contains an equal one.
     pub(crate) fn log(&mut self, entry: ErrorEntry) {
-        let entry = ErrorEntry { cleanup: self.section(), ..entry };
+        let mut entry = ErrorEntry { cleanup: self.section(), ..entry };
+        self.locate(&mut entry);
         if self.index.logged.insert(entry.fingerprint()) || !self.state.errors.contains(&entry) {
             self.state.errors.push(entry);
         }

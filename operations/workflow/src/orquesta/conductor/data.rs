@@ -1,7 +1,7 @@
 //! Data for expressions: the scope, tasks for `task_status()` and `task()`, the output of a completed workflow, and the
 //! data that expressions had in the past.
 
-use expr::workflow::{CurrentTask, EvalError, Scope, Tasks, UntrustedData, evaluate, evaluate_traced};
+use expr::workflow::{CurrentTask, Dialect, EvalError, Scope, Tasks, UntrustedData, evaluate, evaluate_traced};
 use expr::{DecryptError, KeyLookup, KeyRequest, KeySource};
 use model::{Json, JsonMap};
 use serde_json::{Value, json};
@@ -84,6 +84,7 @@ impl Conductor {
             ctx = Context::clone(&self.state.contexts.merged(published));
         }
         let mut output = Context::default();
+        let is_incomplete = self.is_steps() && self.main_status() != Status::Succeeded;
         for entry in &program.definition.output {
             match evaluate_traced(&entry.value, &self.scope(&ctx, None, env)) {
                 Ok(value) => {
@@ -91,6 +92,8 @@ impl Conductor {
                     ctx.insert(entry.name.clone(), value.clone());
                     output.insert(entry.name.clone(), value);
                 }
+                // It may read a step that the failure has prevented.
+                Err(_) if is_incomplete => {}
                 Err(error) => {
                     self.log(ErrorEntry::new(error.to_string()));
                     if !matches!(self.state.status, Status::Timeout | Status::Abandoned | Status::Canceled) {
@@ -111,6 +114,10 @@ impl Conductor {
         texts: &[String],
         mask: Mask<'_>,
     ) -> Option<Vec<Result<Value, EvalError>>> {
+        // The templates of steps don't read the context, which is what is masked.
+        if self.is_steps() {
+            return None;
+        }
         let instance = match task {
             Some(name) => Some(self.state.tasks.iter().rfind(|instance| &*instance.id == name)?),
             None => None,
@@ -137,6 +144,18 @@ impl Conductor {
 }
 
 impl Tasks for Conductor {
+    fn dialect(&self) -> Dialect {
+        if self.is_steps() { Dialect::Steps } else { Dialect::Orquesta }
+    }
+
+    fn variable(&self, name: &str) -> Option<Json> {
+        self.step_variable(name)
+    }
+
+    fn steps(&self, only: Option<&[String]>) -> Json {
+        self.step_records(only)
+    }
+
     fn untrusted(&self) -> Option<&UntrustedData> {
         Some(&self.state.untrusted).filter(|untrusted| !untrusted.is_empty() || self.has_cleanup())
     }
@@ -146,7 +165,8 @@ impl Tasks for Conductor {
     }
 
     fn outcome(&self) -> Option<Value> {
-        Outcome::new(self).filter(|_| self.has_cleanup()).map(|outcome| json!(outcome))
+        let own = Outcome::new(self).filter(|_| self.has_cleanup()).map(|outcome| json!(outcome));
+        own.or_else(|| self.outer("outcome").map(Json::into_value))
     }
 
     fn status(&self, task: &str, route: u32) -> Option<String> {

@@ -134,7 +134,7 @@ impl Conductor {
 
     /// Gives the current section its whole timeout, unless it has a deadline.
     pub fn start_cleanup_clock(&mut self, now: Timestamp) {
-        if self.section().is_some() && self.state.deadline.is_none() {
+        if self.section().is_some() && self.state.deadline.is_none() && !self.is_steps() {
             self.set_cleanup_deadline(now.saturating_add(self.cleanup_timeout()), now);
         }
     }

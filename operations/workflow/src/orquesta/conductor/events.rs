@@ -176,14 +176,23 @@ impl Conductor {
         }
         let name = self.program.graph.get(place.0).name.clone();
         let Some(number) = staged else { return Err(ConductError::NotStaged(name.to_string())) };
-        let (ctx_in, prev) = {
+        let (ctx_in, prev, is_skipped) = {
             let staged = &self.state.staged[&number];
-            (staged.ctx_in, staged.prev.clone())
+            (staged.ctx_in, staged.prev.clone(), staged.is_skipped)
         };
-        let retry = self.retry_of(place, ctx_in, env)?;
+        let retry = if is_skipped { None } else { self.retry_of(place, ctx_in, env)? };
         let seq = u32::try_from(self.state.tasks.len()).unwrap_or(u32::MAX);
         let (route, started) = (place.1, Some(env.now));
-        self.state.tasks.push(TaskState { id: name, route, ctx_in, prev, retry, started, ..TaskState::default() });
+        self.state.tasks.push(TaskState {
+            id: name,
+            route,
+            ctx_in,
+            prev,
+            retry,
+            started,
+            is_skipped,
+            ..TaskState::default()
+        });
         self.index.begin(&self.program.graph, place, seq, &self.state.tasks);
         Ok(Some(seq))
     }
@@ -259,7 +268,7 @@ impl Conductor {
     /// Applies the status of a task instance to the workflow.
     fn tell_workflow(&mut self, place: TaskRoute, seq: u32) {
         let instance = &self.state.tasks[seq as usize];
-        let status = instance.status;
+        let status = self.effective_status(instance);
         let remediated = status.is_abended() && self.is_remediated(place.0, instance);
         let standing = if self.index.has_cancelled() {
             TasksSummary::Canceled

@@ -15,6 +15,7 @@ mod outcome;
 mod rerun;
 mod retries;
 mod schedule;
+mod steps;
 #[cfg(test)]
 mod tests;
 mod transitions;

@@ -14,16 +14,16 @@ pub(super) struct Outcome<'a> {
     errors: &'a [ErrorEntry],
     may_still_run_on: &'a BTreeSet<String>,
     /// Has every task of the definition, so that expressions need no guards.
-    tasks: BTreeMap<&'a str, TaskOutcome<'a>>,
+    pub tasks: BTreeMap<&'a str, TaskOutcome<'a>>,
 }
 
 /// The status of a task's latest instance, and the items of all its instances.
 #[derive(Debug, Default, Serialize)]
-struct TaskOutcome<'a> {
+pub(super) struct TaskOutcome<'a> {
     status: Option<Status>,
-    succeeded: Vec<&'a Value>,
+    pub succeeded: Vec<&'a Value>,
     /// Includes items that were canceled after their start, and so may have done a part of their work.
-    failed: Vec<&'a Value>,
+    pub failed: Vec<&'a Value>,
     not_started: Vec<&'a Value>,
 }
 

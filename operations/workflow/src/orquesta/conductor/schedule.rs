@@ -95,6 +95,19 @@ impl Conductor {
     }
 
     fn request(&mut self, number: u64, env: Env<'_>) -> Result<Option<TaskRequest>> {
+        if self.skips(number, env)? {
+            let StagedTask { id, route, ctx_in, .. } = self.state.staged[&number].clone();
+            let ctx = self.state.contexts.merged(ctx_in);
+            return Ok(Some(TaskRequest {
+                id,
+                route,
+                ctx,
+                actions: Vec::new(),
+                delay: None,
+                items_count: Some(0),
+                concurrency: None,
+            }));
+        }
         let Some(request) = self.render(number, env)? else { return Ok(None) };
         self.prepare_task_deadline(&request, env)?;
         Ok(Some(request))
@@ -149,6 +162,7 @@ impl Conductor {
             staged.max_failures = rendered.max_failures;
             self.index.unstored.staged.insert(number);
         }
+        staged.is_skipped = task.step.is_some() && rendered.actions.is_empty();
         let items = staged.items.get_or_insert_with(|| Items::new(rendered.actions.len()));
         let limit = match rendered.concurrency {
             None => usize::MAX,
@@ -194,7 +208,12 @@ impl Conductor {
         let current = Some(CurrentTask { id: &id, route: staged.route, result: None });
         let scope = self.scope(&ctx, current, env);
         let delay = delay_of(task, staged, &scope)?;
-        let list = evaluate_list(&Value::String(with.expression.clone()), &scope)?
+        let written = task
+            .step
+            .as_ref()
+            .and_then(|step| step.for_each.clone())
+            .unwrap_or_else(|| with.expression.as_str().into());
+        let list = evaluate_list(&written, &scope)?
             .ok_or_else(|| type_error(format!("The value of \"{}\" is not type of list.", with.expression)))?;
         if list.is_untrusted {
             self.distrust_task(&id);
@@ -213,11 +232,14 @@ impl Conductor {
         let scope = self.scope(&ctx, current, env);
         let concurrency = concurrency_of(with, &scope)?;
         let batches = quantity("batch", with.batch.as_ref(), &scope, Batches::read)?;
+        if task.step.is_some() && batches.is_none() {
+            return Err(type_error("batch has no value."));
+        }
         let max_failures = quantity("max_failures", with.max_failures.as_ref(), &scope, ItemCount::read)?;
         let max_failures = max_failures.map(|count| count.of(values.len())).or(batches.is_some().then_some(0));
         let mut actions = Vec::with_capacity(values.len());
         for (number, element) in (0..).zip(values) {
-            let item = item_of(&with.names, element);
+            let item = item_of(if task.step.is_some() { &[] } else { &with.names }, element);
             let scope = Scope { item: Some(&item), ..scope };
             let action = action_of(task, &scope)?;
             let TaskInput { value: input, untrusted, fragments } = evaluate_input(&task.input, &scope)?;

@@ -9,7 +9,7 @@ use super::super::machines::task::Command;
 use super::base::{Conductor, Env};
 use super::data;
 use super::index::{self, TaskRoute};
-use crate::orquesta::{Context, Edge, ErrorEntry, ListId, StagedTask};
+use crate::orquesta::{Context, Edge, ErrorEntry, ListId, StagedTask, Status};
 
 impl Conductor {
     /// Evaluates all transitions of an instance and stages their targets. Returns the engine commands to run.
@@ -27,7 +27,9 @@ impl Conductor {
         let mut failing = false;
         for (at, edge) in node.edges.iter().enumerate() {
             let fired = match &edge.when {
-                None => Ok(true),
+                None => {
+                    Ok(!self.is_steps() || self.effective_status(&self.state.tasks[seq as usize]) == Status::Succeeded)
+                }
                 Some(when) => {
                     let task = CurrentTask { id: &node.name, route: place.1, result: result.as_ref() };
                     data::is_true(when, &self.scope(&ctx, Some(task), env))

@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use super::load::{Document, RETRIES_ONLY_FAILED};
 use super::quantities;
+use crate::steps::{StepTask, StepsOrigin};
 
 /// Workflow definition. Malformed parts are left out, because the inspection reports them.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -21,6 +22,7 @@ pub struct Definition {
     /// Names of the first tasks of each section that the workflow has.
     pub cleanup: BTreeMap<CleanupSection, Vec<String>>,
     pub cleanup_timeout: Option<Value>,
+    pub steps: Option<StepsOrigin>,
 }
 
 /// Group of tasks that run after the main tasks, in the order in which the groups run.
@@ -66,6 +68,7 @@ pub struct Task {
     pub timeout: Option<Value>,
     pub retry: Option<Retry>,
     pub next: Vec<Transition>,
+    pub step: Option<StepTask>,
 }
 
 /// Section that runs the action once for each item of a list.
@@ -129,6 +132,7 @@ impl Definition {
                 .filter_map(|section| Some((section, model::texts(Some(root.get(section.key())?)))))
                 .collect(),
             cleanup_timeout: given(root, "cleanup_timeout"),
+            steps: root.get(StepsOrigin::FIELD).and_then(|origin| StepsOrigin::deserialize(origin).ok()),
         }
     }
 
@@ -162,6 +166,7 @@ impl Task {
                 Some(count) => count.as_u64().map(Join::Count),
                 None => None,
             },
+            step: task.get("step").and_then(|step| StepTask::deserialize(step).ok()),
             pool: given(task, "pool"),
             delay: given(task, "delay"),
             timeout: given(task, "timeout"),

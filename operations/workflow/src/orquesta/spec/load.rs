@@ -7,6 +7,7 @@ use model::resource::Object;
 use serde_json::Value;
 
 use super::inline::{split_action, split_pairs};
+use crate::steps::StepsOrigin;
 
 /// Key of `with` that [`Document::with_behavior`] adds.
 pub(super) const RETRIES_ONLY_FAILED: &str = "retries_only_failed";
@@ -77,11 +78,30 @@ impl Document {
         Ok(Self { root: Arc::new(root), json: Arc::default() })
     }
 
+    pub(crate) fn from_expanded(root: Object) -> Self {
+        Self { root: Arc::new(root), json: Arc::default() }
+    }
+
+    /// Records the path in its pack of a definition that was translated from steps.
+    #[must_use]
+    pub fn with_file(self, file: &str) -> Self {
+        if !self.root.contains_key(StepsOrigin::FIELD) {
+            return self;
+        }
+        let mut root = Arc::unwrap_or_clone(self.root);
+        if let Some(Value::Object(origin)) = root.get_mut(StepsOrigin::FIELD) {
+            origin.insert("file".to_owned(), file.into());
+        }
+        Self::from_expanded(root)
+    }
+
     /// Writes the defaults of a pack into an inspected definition. They are stored with it, so a workflow keeps them
     /// whatever happens to its pack.
     #[must_use]
     pub fn with_behavior(&self, behavior: PackBehavior) -> Self {
-        if !behavior.continues_only_on_success && !behavior.retries_only_failed_items {
+        if !behavior.continues_only_on_success && !behavior.retries_only_failed_items
+            || self.root.contains_key(StepsOrigin::FIELD)
+        {
             return self.clone();
         }
         let mut root = self.root().clone();

@@ -6,7 +6,7 @@
 mod definition;
 mod inline;
 mod load;
-pub(crate) mod quantities;
+pub mod quantities;
 
 pub use definition::{Assignment, CleanupSection, Definition, Join, Retry, Task, Transition, WithItems};
 pub use inline::{Misread, Pair, misread_pairs, split_action, split_pairs};

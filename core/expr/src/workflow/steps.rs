@@ -1,0 +1,73 @@
+//! Templates of workflows that are lists of steps: plain Jinja with variables, evaluated once.
+
+use super::scope::Scope;
+use super::{Traced, template};
+use crate::error::{EvalError, RawEvalError};
+
+/// Functions that read from outside the workflow.
+pub(super) const FUNCTIONS: [&str; 3] = ["config", "st2kv", "outcome"];
+
+/// Shell text such as `${#list[@]}` looks like the start of a Jinja comment, so a comment alone makes no template.
+pub fn is_template(text: &str) -> bool {
+    text.contains("{{") || text.contains("{%")
+}
+
+/// Returns the inside of a text that is exactly one `{{ expression }}`.
+pub fn single_expression(text: &str) -> Option<&str> {
+    let inside = text.trim_end_matches('\n').strip_prefix("{{")?.strip_suffix("}}")?;
+    let inside = inside.strip_prefix('-').unwrap_or(inside);
+    let inside = inside.strip_suffix('-').unwrap_or(inside).trim();
+    (!inside.contains("}}") || !is_template(inside) && template::is_valid_expression(inside)).then_some(inside)
+}
+
+/// The names that a template needs.
+#[derive(Debug, Default)]
+pub struct Names {
+    /// Variables, and the functions that read from outside the workflow.
+    pub variables: Vec<String>,
+    /// Functions of Jinja, which a parameter of the same name replaces.
+    pub globals: Vec<String>,
+    pub unknown_filters: Vec<String>,
+}
+
+/// Fails with the reason if the template is invalid.
+pub fn names(text: &str) -> Result<Names, String> {
+    let all = template::context_names(text).map_err(RawEvalError::into_text)?;
+    let (globals, variables) = all.into_iter().partition(|name| template::global_names().any(|global| global == name));
+    let mut unknown_filters = crate::template_names(text).map(|names| names.unknown_filters).unwrap_or_default();
+    unknown_filters.retain(|name| !template::global_names().any(|global| global == name));
+    Ok(Names { variables, globals, unknown_filters })
+}
+
+/// Every computed value counts as untrusted, so that nothing evaluates it again.
+pub(super) fn evaluate(text: &str, scope: &Scope<'_>) -> Result<Traced, EvalError> {
+    if !is_template(text) {
+        return Ok(Traced { value: text.into(), is_untrusted: text.contains("<%") });
+    }
+    let value = match single_expression(text) {
+        Some(expression) => template::inline(expression, scope).map(|evaluated| evaluated.value),
+        // Jinja drops the last line break.
+        None => template::block(&format!("{text}\n"), scope).map(Into::into),
+    };
+    value.map(|value| Traced { value, is_untrusted: true }).map_err(|error| {
+        let reason = match error {
+            RawEvalError::Unresolved(_) => "it has no value".to_owned(),
+            other => other.into_text(),
+        };
+        let message =
+            format!("Can't evaluate \"{}\": {}.{}", text.trim(), reason.trim_end_matches('.'), advice(text, scope));
+        EvalError { class: "TemplateError", message }
+    })
+}
+
+/// Names a step that the template reads, although it hasn't run.
+fn advice(text: &str, scope: &Scope<'_>) -> String {
+    let paths = crate::member_paths(text, "steps").unwrap_or_default();
+    let unused = paths.iter().filter_map(|path| path.first()).find(|name| {
+        let status = scope.tasks.steps(Some(std::slice::from_ref(name))).get(name).and_then(|step| step.get("status"));
+        status.is_some_and(|status| matches!(status.value().as_str(), Some("skipped" | "not_started")))
+    });
+    unused
+        .map(|name| format!(" The step \"{name}\" didn't run, so read its output with | default('')."))
+        .unwrap_or_default()
+}

@@ -1,0 +1,165 @@
+//! The actions that run scripts and nested lists. Each is made for its execution, from the workflow's stored definition, so
+//! it needs no registration, can't be called by anything else, and lasts as long as the run.
+
+use std::collections::BTreeMap;
+
+use model::{Action, FileRef, Id, Object, WorkflowLanguage};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+/// The texts that a translated task has instead of the ref of an action.
+pub const SCRIPT_ACTION: &str = "run";
+pub const NESTED_ACTION: &str = "steps";
+/// Time for a script without a timeout, in seconds.
+const DEFAULT_TIMEOUT: u64 = 3_600;
+
+/// The part of a request for an execution that only steps have.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StepRequest {
+    /// `None` if the step names a registered action.
+    pub action: Option<StepAction>,
+    /// In seconds.
+    pub timeout: Option<u64>,
+    /// Path of the workflow in its pack, once the step is requested; `None` for a draft.
+    pub file: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum StepAction {
+    /// `inputs` is a hash of the templates that give the script its host and values.
+    Script {
+        script: String,
+        sudo: bool,
+        is_remote: bool,
+        inputs: Id,
+    },
+    Nested {
+        definition: String,
+    },
+}
+
+impl StepAction {
+    /// Returns the action of a step of `workflow`, and the parameters for its evaluated fields.
+    pub fn call(
+        &self,
+        workflow: &str,
+        step: &str,
+        request: &StepRequest,
+        fields: Object,
+    ) -> Result<(Action, Object), String> {
+        let mut call = Call::default();
+        let (runner_type, source) = match self {
+            Self::Script { script, sudo, is_remote, .. } => {
+                call.add_script(fields, *is_remote)?;
+                call.schemas.insert("sudo".to_owned(), json!({"default": sudo}));
+                call.schemas
+                    .insert("timeout".to_owned(), json!({"default": request.timeout.unwrap_or(DEFAULT_TIMEOUT)}));
+                call.schemas.insert("cwd".to_owned(), json!({"default": "/tmp"}));
+                (if *is_remote { "remote-shell-script" } else { "local-shell-script" }, script)
+            }
+            Self::Nested { definition } => {
+                call.add_nested(fields);
+                (WorkflowLanguage::Orquesta.runner_type(), definition)
+            }
+        };
+        let reference = format!("{workflow}{}{step}", Action::STEP_SEPARATOR);
+        let (pack, name) = reference.split_once('.').unwrap_or_default();
+        let file = request.file.clone().unwrap_or_default();
+        let action = Action {
+            id: Id::of_content(reference.as_bytes()),
+            uid: Action::uid_of(pack, name),
+            pack: pack.to_owned(),
+            name: name.to_owned(),
+            title: None,
+            description: None,
+            enabled: true,
+            internal: true,
+            runner_type: runner_type.to_owned(),
+            pool: None,
+            entry_point: file.strip_prefix("actions/").unwrap_or_default().to_owned(),
+            parameters: call.schemas,
+            output_schema: Object::new(),
+            tags: Vec::new(),
+            notify: Object::new(),
+            metadata_file: file,
+            step_source: Some(source.clone()),
+            reference,
+        };
+        Ok((action, call.values))
+    }
+}
+
+#[derive(Default)]
+struct Call {
+    schemas: Object,
+    values: Object,
+}
+
+impl Call {
+    fn add(&mut self, name: String, schema: Value, value: Value) {
+        self.schemas.insert(name.clone(), schema);
+        self.values.insert(name, value);
+    }
+
+    fn add_script(&mut self, mut fields: Object, is_remote: bool) -> Result<(), String> {
+        if is_remote {
+            let host = fields
+                .get("host")
+                .and_then(Value::as_str)
+                .filter(|host| !host.trim().is_empty() && !host.contains(','));
+            let host = host.ok_or("\"host\" must name exactly one host, as text. For several hosts, use for_each.")?;
+            self.values.insert("hosts".to_owned(), host.into());
+        }
+        let mut take = |key| if let Some(Value::Object(values)) = fields.remove(key) { values } else { Object::new() };
+        for (variable, value) in take("env") {
+            let text = match value {
+                Value::String(text) => text,
+                Value::Null => String::new(),
+                other => other.to_string(),
+            };
+            self.add(parameter_name(&variable), json!({"type": "string", "env": variable}), text.into());
+        }
+        for (variable, file) in take("files") {
+            if !file.is_null() && FileRef::id_in(&file).is_none() {
+                return Err(format!(
+                    "files.{variable} must be a parameter of type file, or one of an earlier step's files."
+                ));
+            }
+            self.schemas.insert(parameter_name(&variable), json!({"type": "file", "env": variable}));
+            self.values.extend((!file.is_null()).then(|| (parameter_name(&variable), file)));
+        }
+        self.values.extend(take("input").into_iter().filter(|(_, value)| !value.is_null()));
+        Ok(())
+    }
+
+    fn add_nested(&mut self, fields: Object) {
+        let mut files = BTreeMap::new();
+        for (name, value) in fields {
+            find_files(&value, &mut files);
+            self.add(name, json!({}), value);
+        }
+        // A workflow may pass on only the files that it got as such.
+        if !files.is_empty() {
+            self.add(
+                "files".to_owned(),
+                json!({"type": "array", "items": {"type": "file"}}),
+                files.into_values().collect(),
+            );
+        }
+    }
+}
+
+/// The parameters of runners have no capital letters.
+fn parameter_name(variable: &str) -> String {
+    if variable.contains(char::is_uppercase) { variable.to_owned() } else { format!("env_{variable}") }
+}
+
+fn find_files(value: &Value, files: &mut BTreeMap<Id, Value>) {
+    match (FileRef::id_in(value), value) {
+        (Some(id), _) => drop(files.insert(id, value.clone())),
+        (None, Value::Array(items)) => items.iter().for_each(|item| find_files(item, files)),
+        (None, Value::Object(fields)) => fields.values().for_each(|field| find_files(field, files)),
+        _ => {}
+    }
+}

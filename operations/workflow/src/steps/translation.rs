@@ -1,0 +1,155 @@
+//! Translates steps to the tasks of an Orquesta definition. Templates stay as they are written.
+
+use std::time::Duration;
+
+use expr::workflow::each_text;
+use expr::workflow::steps::{is_template, names};
+use model::Object;
+use model::resource::to_object;
+use pycompat::yaml::Outline;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::{Body, NESTED_ACTION, SCRIPT_ACTION, Step, StepAction, StepRequest, Steps};
+use crate::orquesta::Document;
+
+/// The field `from_steps` of a translated definition. The inspection keeps it out of those that people write.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StepsOrigin {
+    /// Path in the pack; `None` for a draft.
+    pub file: Option<String>,
+    /// Set for a nested list. Its inputs are the `parameters`, `item`, `steps` and `outcome` that it reads from outside.
+    pub is_nested: bool,
+}
+
+impl StepsOrigin {
+    pub const FIELD: &str = "from_steps";
+}
+
+/// The field `step` of a translated task.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StepTask {
+    pub line: usize,
+    pub condition: Option<Value>,
+    pub for_each: Option<Value>,
+    pub allows_failure: bool,
+    pub request: StepRequest,
+}
+
+impl Steps {
+    /// Translates steps without faults, which were read from `text`.
+    pub fn translate(&self, text: &str) -> Document {
+        let translator = Translator { file: self, outline: Outline::new(text) };
+        let tasks = Object::from_iter(self.lists().flat_map(|(_, steps)| translator.tasks(steps, None)));
+        let output = Vec::from_iter(self.output.iter().map(|(name, value)| json!({ name: value })));
+        let mut root = json!({
+            StepsOrigin::FIELD: StepsOrigin::default(),
+            "input": self.parameters,
+            "timeout": self.timeout.map(seconds),
+            "tasks": tasks,
+            "output": output,
+        });
+        for (section, steps) in &self.cleanup {
+            root[section.key()] = steps.iter().take(1).map(|step| step.name.as_str()).collect();
+        }
+        Document::from_expanded(to_object(&root))
+    }
+
+    /// Returns the action of the step with this name, if it is a script.
+    pub fn script(&self, name: &str) -> Option<StepAction> {
+        self.all().find(|step| step.name == name).and_then(script_action)
+    }
+}
+
+fn seconds(duration: Duration) -> u64 {
+    duration.as_secs() + u64::from(duration.subsec_nanos() > 0)
+}
+
+fn script_action(step: &Step) -> Option<StepAction> {
+    let Body::Run { script, sudo, fields } = &step.body else { return None };
+    let mut fields = Value::from(fields.clone());
+    fields.sort_all_objects();
+    let (is_remote, inputs) = (fields.get("host").is_some(), model::Id::of_content(fields.to_string().as_bytes()));
+    Some(StepAction::Script { script: script.clone(), sudo: *sudo, is_remote, inputs })
+}
+
+struct Translator<'a> {
+    file: &'a Steps,
+    outline: Outline<'a>,
+}
+
+impl Translator<'_> {
+    /// `limit` is the timeout of the step around the list.
+    fn tasks(&self, steps: &[Step], limit: Option<Duration>) -> Object {
+        let task = |(at, step): (usize, &Step)| {
+            let mut task = self.task(step, limit);
+            // The conductor decides whether the list continues.
+            task["next"] = steps.get(at + 1).map(|next| json!({"do": [next.name]})).into_iter().collect();
+            (step.name.clone(), task)
+        };
+        steps.iter().enumerate().map(task).collect()
+    }
+
+    fn task(&self, step: &Step, limit: Option<Duration>) -> Value {
+        let (name, input, action) = match &step.body {
+            Body::Run { fields, .. } => (SCRIPT_ACTION, fields.clone().into(), script_action(step)),
+            Body::Action { reference, input, .. } => (reference.as_str(), input.clone(), None),
+            Body::Steps(nested) => {
+                let origin = StepsOrigin { file: None, is_nested: true };
+                let definition = json!({StepsOrigin::FIELD: origin, "tasks": self.tasks(nested, step.timeout)});
+                (
+                    NESTED_ACTION,
+                    self.outer_values(step),
+                    Some(StepAction::Nested { definition: definition.to_string() }),
+                )
+            }
+            Body::Unknown => ("", Value::Null, None),
+        };
+        let own = StepTask {
+            line: self.outline.locate(&step.path, None).line,
+            condition: step.condition.clone(),
+            for_each: step.for_each.clone(),
+            allows_failure: step.allows_failure,
+            request: StepRequest { action, timeout: step.timeout.or(limit).map(seconds), file: None },
+        };
+        let mut task = json!({"action": name, "input": input, "timeout": step.timeout.map(seconds), "step": own});
+        if let Some(list) = &step.for_each {
+            let batch = step.batch.clone().unwrap_or(1.into());
+            task["with"] = json!({"items": pycompat::to_str(list), "batch": batch, "max_failures": step.max_failures, "retries_only_failed": true});
+        }
+        if let Some(retry) = &step.retry {
+            task["retry"] = retry.clone();
+        }
+        task
+    }
+
+    /// Returns the input of a nested list: templates for what its steps read from outside.
+    fn outer_values(&self, around: &Step) -> Value {
+        let mut input = if around.for_each.is_some() { json!({"item": "{{ item }}"}) } else { json!({}) };
+        let outer = || {
+            self.file
+                .lists()
+                .flat_map(|(_, steps)| steps)
+                .map(|step| &step.name)
+                .take_while(|name| **name != around.name)
+        };
+        for (_, value) in around.nested().iter().flat_map(|step| step.controls().chain(step.inputs())) {
+            each_text(value, &mut |text| {
+                let Some(Ok(read)) = is_template(text).then(|| names(text)) else { return };
+                for name in read.variables.iter().chain(&read.globals) {
+                    if self.file.parameters.contains(name) {
+                        input["parameters"][name] = format!("{{{{ {name} }}}}").into();
+                    } else if name == "outcome" {
+                        input[name] = "{{ outcome() }}".into();
+                    }
+                }
+                for path in expr::member_paths(text, "steps").unwrap_or_default() {
+                    for name in outer().filter(|name| path.first().is_none_or(|read| read == *name)) {
+                        input["steps"][name] = format!("{{{{ steps['{name}'] }}}}").into();
+                    }
+                }
+            });
+        }
+        input
+    }
+}
