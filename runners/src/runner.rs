@@ -185,6 +185,7 @@ impl Attempt<'_> {
         let principal = self.principal();
         let limits = TokenLimits::of_execution(self.services, self.action, self.execution).await?;
         let limits = match self.action.capabilities().place {
+            _ if self.action.step_source.is_some() && limits.permissions.is_none() => None,
             Place::Node | Place::Process => Some(limits),
             Place::Ssh | Place::Winrm => limits.for_hosts(self.action, self.execution, principal),
         };

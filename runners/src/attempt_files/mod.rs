@@ -18,6 +18,7 @@ use self::inputs::{InputFile, Inputs};
 pub(crate) use self::outputs::{collect, store_stream, store_text};
 use crate::host::Host;
 use crate::runner::{Attempt, AttemptError};
+use crate::shell::step_script::StepScript;
 use crate::stop::StopReceiver;
 use crate::worker::until_store_answers;
 
@@ -28,6 +29,7 @@ pub(crate) const OUTPUT_VARIABLE: &str = "SQUALL_OUTPUT_DIR";
 pub struct AttemptFiles {
     inputs: Option<Inputs>,
     output: Option<(Directory, FileOwner)>,
+    script: Option<(Directory, StepScript)>,
 }
 
 impl AttemptFiles {
@@ -49,7 +51,7 @@ impl AttemptFiles {
         }
         let directory = Directory::new(&root(host, services));
         let (inputs, paths) = Box::pin(Inputs::fetch(directory, services, schemas, execution, stop)).await?;
-        Ok((Self { inputs: Some(inputs), output: None }, paths))
+        Ok((Self { inputs: Some(inputs), output: None, script: None }, paths))
     }
 
     pub(crate) fn inputs(&self) -> &[InputFile] {
@@ -69,17 +71,29 @@ impl AttemptFiles {
 }
 
 impl Attempt<'_> {
+    /// Returns the path at which [`Self::prepare_files`] will write a step's script.
+    pub(crate) fn add_script(&mut self, script: StepScript) -> PathBuf {
+        let directory = Directory::new(&root(self.host, self.services));
+        self.files.script.insert((directory, script)).0.path().join(StepScript::FILE)
+    }
+
     /// Gives the input files and a new output directory to the user of the action's process.
     pub async fn prepare_files(&mut self, owner: FileOwner) -> Result<(), AttemptError> {
         let output = Directory::new(&root(self.host, self.services));
-        let inputs = self.files.inputs.take();
+        let (inputs, script) = (self.files.inputs.take(), self.files.script.take());
         let prepare = move || {
             // On a full disk, the action may be the one that frees space.
             if let Err(error) = directory::create(output.path()).and_then(|()| owner.grant(output.path(), 0o777)) {
                 tracing::warn!(%error, path = %output.path().display(), "can't create the action's output directory");
             }
             inputs.iter().try_for_each(|inputs| inputs.grant(owner))?;
-            std::io::Result::Ok(AttemptFiles { inputs, output: Some((output, owner)) })
+            if let Some((directory, script)) = &script {
+                directory::create(directory.path())?;
+                std::fs::write(directory.path().join(StepScript::FILE), &script.text)?;
+                owner.grant(&directory.path().join(StepScript::FILE), 0o644)?;
+                owner.grant(directory.path(), 0o711)?;
+            }
+            std::io::Result::Ok(AttemptFiles { inputs, script, output: Some((output, owner)) })
         };
         self.files = tokio::task::spawn_blocking(prepare).await??;
         Ok(())

@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::args::quote;
 use crate::shell::execute::{execute, script_arguments, text};
+use crate::shell::step_script::StepScript;
 
 pub enum LocalShell {
     Cmd,
@@ -25,6 +26,11 @@ impl Runner for LocalShell {
                 return Err(AttemptError::new("entry_point is only valid for local-shell-script runner"));
             }
             let command = text(&run.parameters.runner, "cmd").unwrap_or_default().to_owned();
+            return execute(run, &command, false).await;
+        }
+        if let Some(step) = StepScript::of(run.action) {
+            let interpreter = step.interpreter();
+            let command = format!("{interpreter} {}", quote(&run.add_script(step).to_string_lossy()));
             return execute(run, &command, false).await;
         }
         let pack_directory = run.pack_directory().await?;

@@ -39,6 +39,8 @@ pub struct Command {
     pub quote_cwd: bool,
     pub environment: Environment,
     pub sudo: bool,
+    /// Set if sudo gets a terminal, which mixes stderr into stdout, only when it demands one.
+    pub keeps_stderr: bool,
     pub sudo_password: Option<String>,
     pub mentions: Mentions,
 }
@@ -171,6 +173,7 @@ mod tests {
             cwd: "/tmp/x y".to_owned(),
             is_raw: false,
             quote_cwd: false,
+            keeps_stderr: false,
             environment: [("B", "2 3"), ("A", "1")].map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
             sudo: false,
             sudo_password: None,

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicU64;
 
-use futures::StreamExt;
-use futures::stream;
+use futures::{StreamExt, stream};
 use tokio_util::sync::CancellationToken;
 
 use super::command::Command;
@@ -18,6 +17,7 @@ use super::sweep::Sweep;
 use super::workspace;
 use crate::process::CaptureBudget;
 use crate::runner::{Attempt, AttemptOutcome};
+use crate::shell::outcome::OutputForm;
 
 /// Runs the task on every host and combines their outcomes.
 pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask) -> AttemptOutcome {
@@ -50,7 +50,7 @@ pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask
     };
     done.sort_by_key(|(at, ..)| *at);
     let outcomes = done.into_iter().map(|(_, key, outcome)| (key, outcome)).collect();
-    let mut ending = ending(outcomes, ssh.allow_partial_failure);
+    let mut ending = ending(outcomes, ssh.allow_partial_failure, OutputForm::of(run));
     if let Some(reason) = stopped {
         ending.status = reason.status();
     }

@@ -193,7 +193,10 @@ impl HostRunner<'_> {
                 _ => outcome,
             };
         }
-        let mut call = SudoCall { needs_terminal: command.sudo_password.is_none(), resets_environment: false };
+        let mut call = SudoCall {
+            needs_terminal: command.sudo_password.is_none() && !command.keeps_stderr,
+            resets_environment: false,
+        };
         loop {
             let outcome = session.execute(&command.for_sudo(workspace, call), log()).await;
             let next = call.after(&outcome, session.connection, workspace);

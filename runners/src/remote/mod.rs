@@ -36,6 +36,7 @@ use serde_json::Value;
 use crate::process::spawn::Environment;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::execute::{parameter_variables, script_arguments, text, user_environment};
+use crate::shell::step_script::StepScript;
 use command::{Command, Mentions};
 use fan_out::{on_hosts, stop_on_hosts};
 use host_task::HostTask;
@@ -121,6 +122,7 @@ impl RemoteShell {
             cwd: text(parameters, "cwd").unwrap_or(DIRECTORY).to_owned(),
             is_raw: parameters.get("raw").and_then(Value::as_bool).unwrap_or(false),
             quote_cwd: script.is_some(),
+            keeps_stderr: run.action.step_source.is_some(),
             environment: Environment::new(),
             sudo: parameters.get("sudo").and_then(Value::as_bool).unwrap_or(false),
             sudo_password: text(parameters, "sudo_password").map(str::to_owned),
@@ -184,6 +186,9 @@ fn check_node_credentials(run: &Attempt<'_>, login: &Object) -> Result<(), Attem
 
 /// Reads the action's script, to be copied into a directory of this execution.
 async fn read_script(run: &Attempt<'_>) -> Result<Script, AttemptError> {
+    if let Some(step) = StepScript::of(run.action) {
+        return Ok(Script::of_step(&step));
+    }
     let file = run.entry_file(&run.pack_directory().await?)?;
     let parent = text(&run.parameters.runner, "dir").map(|dir| dir.trim_end_matches('/').to_owned());
     let parent = parent.filter(|parent| parent != DIRECTORY);

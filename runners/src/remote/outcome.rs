@@ -7,7 +7,7 @@ use model::{FileRef, Json, JsonMap, Status};
 use serde_json::{Value, json};
 
 use crate::runner::AttemptOutcome;
-use crate::shell::outcome::{TIMEOUT_CODE, normalise, shell_result};
+use crate::shell::outcome::{OutputForm, TIMEOUT_CODE, shell_result};
 
 /// Exit code for a host that could not be reached, as with ssh.
 const CONNECTION_CODE: i32 = 255;
@@ -63,7 +63,7 @@ impl HostOutcome {
     }
 
     /// Converts the outcome to the host's part of the result.
-    pub fn into_value(self, host: &str) -> Json {
+    pub fn into_value(self, host: &str, form: OutputForm) -> Json {
         let succeeded = self.succeeded();
         let (code, timed_out, error) = match self.end {
             CommandEnd::Exited(code) => (code, false, self.files.error),
@@ -79,7 +79,7 @@ impl HostOutcome {
             CommandEnd::Unreachable(error) => (CONNECTION_CODE, false, Some(format!("Connection error. {error}"))),
             CommandEnd::Failed(error) => (CONNECTION_CODE, false, Some(error)),
         };
-        let mut value = shell_result(succeeded, code, normalise(self.stdout), normalise(self.stderr));
+        let mut value = shell_result(succeeded, code, form.apply(self.stdout), form.apply(self.stderr));
         if !self.files.stored.is_empty() {
             value.insert("files".to_owned(), json!(self.files.stored).into());
         }
@@ -100,8 +100,9 @@ impl HostOutcome {
 }
 
 /// Combines the outcomes of all hosts, in the order of the parameter `hosts`. `hosts` must not be empty.
-pub fn ending(hosts: Vec<(String, HostOutcome)>, allow_partial_failure: bool) -> AttemptOutcome {
-    if hosts.iter().all(|(_, outcome)| matches!(outcome.end, CommandEnd::Unreachable(_))) {
+pub fn ending(hosts: Vec<(String, HostOutcome)>, allow_partial_failure: bool, form: OutputForm) -> AttemptOutcome {
+    // A step reads the same fields, however its host has failed.
+    if form != OutputForm::Text && hosts.iter().all(|(_, outcome)| matches!(outcome.end, CommandEnd::Unreachable(_))) {
         return all_unreachable(hosts);
     }
     let succeeded = hosts.iter().filter(|(_, outcome)| outcome.succeeded()).count();
@@ -115,21 +116,21 @@ pub fn ending(hosts: Vec<(String, HostOutcome)>, allow_partial_failure: bool) ->
         let timed_out = |(_, outcome): &(String, HostOutcome)| matches!(outcome.end, CommandEnd::TimedOut(_));
         if hosts.iter().take(looked_at).all(timed_out) { Status::Timeout } else { Status::Failed }
     };
-    AttemptOutcome::new(status, values(hosts))
+    AttemptOutcome::new(status, values(hosts, form))
 }
 
 /// Builds the result if no host could be reached: a single error for all.
 fn all_unreachable(hosts: Vec<(String, HostOutcome)>) -> AttemptOutcome {
     let names: Vec<String> = hosts.iter().map(|(host, _)| format!("'{host}'")).collect();
-    let errors = Json::from(values(hosts)).to_pretty_text();
+    let errors = Json::from(values(hosts, OutputForm::Parsed)).to_pretty_text();
     let text =
         format!("Unable to connect to any one of the hosts: [{}].\n\n connect_errors={errors}", names.join(", "));
     AttemptOutcome::failed(text)
 }
 
-fn values(hosts: Vec<(String, HostOutcome)>) -> JsonMap {
+fn values(hosts: Vec<(String, HostOutcome)>, form: OutputForm) -> JsonMap {
     let value = |(host, outcome): (String, HostOutcome)| {
-        let value = outcome.into_value(&host);
+        let value = outcome.into_value(&host, form);
         (host, value)
     };
     hosts.into_iter().map(value).collect()
@@ -160,7 +161,7 @@ mod tests {
     #[test]
     fn the_status_of_all() {
         let ok = || host("a", CommandEnd::Exited(0));
-        let status = |hosts, partial| ending(hosts, partial).status;
+        let status = |hosts, partial| ending(hosts, partial, OutputForm::Parsed).status;
         assert_eq!(status(vec![ok()], false), Status::Succeeded);
         assert_eq!(status(vec![ok(), host("b", CommandEnd::Exited(1))], false), Status::Failed);
         assert_eq!(status(vec![ok(), host("b", CommandEnd::Exited(1))], true), Status::Succeeded);
@@ -179,7 +180,9 @@ mod tests {
 
     #[test]
     fn each_host_has_its_part() {
-        let result = ending(vec![host("a", CommandEnd::Exited(0)), unreachable("b")], false).result.into_value();
+        let result = ending(vec![host("a", CommandEnd::Exited(0)), unreachable("b")], false, OutputForm::Parsed)
+            .result
+            .into_value();
         assert_eq!(
             result["a"],
             json!({"failed": false, "succeeded": true, "return_code": 0, "stdout": {"a": 1}, "stderr": "e"})
@@ -191,7 +194,7 @@ mod tests {
 
     #[test]
     fn unreachable_hosts_give_one_error() {
-        let ending = ending(vec![unreachable("a"), unreachable("b")], true);
+        let ending = ending(vec![unreachable("a"), unreachable("b")], true, OutputForm::Parsed);
         assert_eq!(ending.status, Status::Failed);
         let text = ending.result.as_parsed().unwrap()["error"].as_str().unwrap();
         assert!(text.starts_with("Unable to connect to any one of the hosts: ['a', 'b']."), "{text}");

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use super::command::Mentions;
 use super::upload::{Content, Upload};
 use crate::blocking_read;
+use crate::shell::step_script::StepScript;
 
 /// Maximum size of a script with its libraries, which are held in memory.
 const MAX_UPLOAD_BYTES: u64 = 256 * 1024 * 1024;
@@ -42,6 +43,14 @@ impl Script {
         }
         collected.mentions = Mentions::find(collected.files.iter().map(|file| &file.bytes[..]));
         Ok(collected)
+    }
+
+    pub fn of_step(step: &StepScript) -> Self {
+        let file = |path: String, text: String| File { path, bytes: text.into() };
+        // The script stays as it is, so that errors have its line numbers.
+        let launcher = format!("#!/bin/sh\nexec {} \"${{0%/*}}/{}\"\n", step.interpreter(), StepScript::FILE);
+        let files = vec![file("start".to_owned(), launcher), file(StepScript::FILE.to_owned(), step.text.clone())];
+        Self { parent: None, directories: Vec::new(), files, mentions: Mentions::find([step.text.as_bytes()]) }
     }
 
     /// Adds a directory. Links to files are followed; links to directories are not, because they may form a loop.

@@ -81,7 +81,7 @@ pub async fn execute(run: &mut Attempt<'_>, command: &str, debug: bool) -> Resul
     let never_waits = watch::channel(false).1;
     let finished = supervise(&mut child, pipes, limits, &mut run.stop, &run.live, never_waits).await?;
     let by_force = finished.timed_out || finished.stopped.is_some();
-    let mut ending = outcome::ending(finished, timeout);
+    let mut ending = outcome::ending(finished, timeout, outcome::OutputForm::of(run));
     if let Some(group) = group {
         outcome::out_of_memory(&mut ending, group.end(by_force).await);
     }

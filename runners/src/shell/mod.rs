@@ -7,3 +7,4 @@ pub mod outcome;
 pub mod sudo;
 
 pub use execute::execute;
+pub mod step_script;

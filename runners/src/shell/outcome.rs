@@ -4,7 +4,7 @@ use model::{Json, JsonMap, Status};
 use serde_json::{Value, json};
 
 use crate::process::{Exit, ProcessOutcome};
-use crate::runner::AttemptOutcome;
+use crate::runner::{Attempt, AttemptOutcome};
 use crate::stop::StopReason;
 
 /// Exit code for a process that was killed after its timeout, as in StackStorm.
@@ -23,7 +23,7 @@ pub fn exit_code(finished: &ProcessOutcome) -> (i32, bool) {
     if timed_out || code == TIMEOUT_CODE { (TIMEOUT_CODE, true) } else { (code, false) }
 }
 
-pub fn ending(finished: ProcessOutcome, timeout: u64) -> AttemptOutcome {
+pub fn ending(finished: ProcessOutcome, timeout: u64, form: OutputForm) -> AttemptOutcome {
     let (code, timed_out) = exit_code(&finished);
     let stopped = finished.stopped.map(StopReason::status);
     let ended_by_itself = finished.exit == Exit::Code(0);
@@ -46,7 +46,7 @@ pub fn ending(finished: ProcessOutcome, timeout: u64) -> AttemptOutcome {
         error = None;
     }
     let succeeded = status == Status::Succeeded;
-    let mut result = shell_result(succeeded, code, normalise(finished.stdout.into_text()), normalise(stderr));
+    let mut result = shell_result(succeeded, code, form.apply(finished.stdout.into_text()), form.apply(stderr));
     if let Some(error) = error {
         result.insert("error".to_owned(), error.into());
     }
@@ -70,15 +70,47 @@ pub fn out_of_memory(ending: &mut AttemptOutcome, why: Option<String>) {
     }
 }
 
-/// Removes one line break from the end. Output that is valid JSON becomes its value.
-pub fn normalise(mut text: String) -> Json {
-    if text.ends_with('\n') {
-        text.pop();
+/// The form in which a result has a command's output. One line break is removed from its end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OutputForm {
+    /// Output that is valid JSON becomes its value, as in StackStorm.
+    Parsed,
+    Text,
+    /// Only a list or a mapping becomes its value.
+    Choices,
+}
+
+impl OutputForm {
+    /// Steps and choices must keep `1.10` from becoming `1.1`.
+    pub fn of(run: &Attempt<'_>) -> Self {
+        if run.action.step_source.is_some() {
+            Self::Text
+        } else if run.execution.context.server.choices_for.is_present() {
+            Self::Choices
+        } else {
+            Self::Parsed
+        }
     }
-    if text.ends_with('\r') {
-        text.pop();
+
+    pub fn apply(self, mut text: String) -> Json {
+        if text.ends_with('\n') {
+            text.pop();
+        }
+        if text.ends_with('\r') {
+            text.pop();
+        }
+        match self {
+            Self::Parsed => as_value(text),
+            Self::Text => text.into(),
+            Self::Choices => {
+                if text.trim_start().starts_with(['[', '{']) {
+                    as_value(text)
+                } else {
+                    text.into()
+                }
+            }
+        }
     }
-    as_value(text)
 }
 
 /// Parses text as JSON. Invalid JSON stays a string, and so does JSON that is nested too deeply.
@@ -126,15 +158,15 @@ mod tests {
             ("a\r\n", json!("a")),
             ("a\n\n", json!("a\n")),
         ] {
-            assert_eq!(normalise(text.to_owned()), value, "{text:?}");
+            assert_eq!(OutputForm::Parsed.apply(text.to_owned()), value, "{text:?}");
         }
     }
 
     #[test]
     fn output_that_is_nested_too_deeply_stays_text() {
         let nested = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
-        assert!(normalise(nested(64)).is_array());
-        assert_eq!(normalise(nested(65)).into_value(), nested(65));
+        assert!(OutputForm::Parsed.apply(nested(64)).is_array());
+        assert_eq!(OutputForm::Parsed.apply(nested(65)).into_value(), nested(65));
     }
 
     #[test]

@@ -8,11 +8,13 @@ use domain::cluster::crash_guard::{Work, guard};
 use domain::{DomainError, executions};
 use model::execution::context::ServerContext;
 use model::{ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp};
+use pycompat::yaml::Outline;
 use serde_json::{Value, json};
 use store::StoreExt;
 use workflow::engine::{self, EngineError};
 use workflow::mistral::{self, Workbook};
 use workflow::orquesta::{Document, Program};
+use workflow::steps::{Fault, StepsOrigin};
 use workflow_state::StateError;
 
 use super::Workflows;
@@ -87,15 +89,16 @@ impl WorkflowRunner {
 impl Workflows {
     /// Reads and inspects a workflow of `orquesta`, and begins it.
     async fn begin_orquesta(&self, run: &mut Attempt<'_>) -> Result<(), HandoffError> {
-        let yaml = definition_text(run).await?;
-        let examined =
-            examine_for(run.services, Some(repinned(run).await?.as_deref().unwrap_or(&run.execution.doc)), yaml)
-                .await?;
-        let (document, faults) = examined.map_err(|error| HandoffError::refused(&error.to_string()))?;
-        if !faults.is_empty() {
-            return Err(HandoffError::faults(&json!(faults)));
+        let mut document = match &run.action.step_source {
+            Some(nested) => {
+                let definition = serde_json::from_str(nested).map_err(AttemptError::from)?;
+                Document::from_value(definition).map_err(AttemptError::from)?
+            }
+            None => inspected_document(run).await?.with_behavior(run.execution.behavior),
+        };
+        if !run.action.entry_point.is_empty() {
+            document = document.with_file(&format!("actions/{}", run.action.entry_point));
         }
-        let document = document.with_behavior(run.execution.behavior);
         let tasks = document.root().get("tasks").and_then(Value::as_object);
         let has_pool = tasks.is_some_and(|tasks| tasks.values().any(|task| task.get("pool").is_some()));
         domain::executions::pools::require_support(run.services, has_pool)?;
@@ -158,6 +161,28 @@ impl Workflows {
         };
         Ok(self.engine.begin_mistral(begin).await?)
     }
+}
+
+/// Reads a definition of Orquesta or a list of steps. Fails if it has faults.
+async fn inspected_document(run: &Attempt<'_>) -> Result<Document, HandoffError> {
+    let yaml = definition_text(run).await?;
+    let repinned = repinned(run).await?;
+    let examined =
+        examine_for(run.services, Some(repinned.as_deref().unwrap_or(&run.execution.doc)), yaml.clone()).await?;
+    let (document, faults) = examined.map_err(|error| HandoffError::refused(&error.to_string()))?;
+    if !document.root().contains_key(StepsOrigin::FIELD) {
+        return if faults.is_empty() { Ok(document) } else { Err(HandoffError::faults(&json!(faults))) };
+    }
+    run.services.require(domain::Feature::STEPS)?;
+    if faults.is_empty() {
+        return Ok(document);
+    }
+    let outline = Outline::new(&yaml);
+    let located = faults.into_iter().map(|fault| {
+        let fault = Fault { path: fault.spec_path.unwrap_or_default(), word: None, message: fault.message };
+        json!({"message": fault.describe(&run.action.metadata_file, &outline)})
+    });
+    Err(HandoffError::faults(&located.collect()))
 }
 
 /// Adds the errors of a result as text, where clients of Mistral workflows look for the reason of a failure.

@@ -10,6 +10,7 @@ use model::Object;
 use serde_json::Value;
 use workflow::mistral::{self, PackCall, Workbook};
 use workflow::orquesta::{Definition, Document, InspectionFault, LoadError, inspect};
+use workflow::steps::{Body, Fault, Steps, has_steps};
 
 /// Variables that every workflow gets.
 const GIVEN: [&str; 2] = ["st2", "parent"];
@@ -20,6 +21,8 @@ const TASK: &str = r"properties.tasks.patternProperties.^\w+$";
 struct InspectedDefinition {
     document: Document,
     definition: Definition,
+    /// Set if the document was translated from these.
+    steps: Option<Steps>,
     faults: Vec<WorkflowFault>,
     /// Size of the document as JSON, in bytes. A short text with aliases can be a large document.
     size: usize,
@@ -35,10 +38,37 @@ static INSPECTED: LazyLock<TextCache<Result<Arc<InspectedDefinition>, LoadError>
 
 impl InspectedDefinition {
     fn read(text: &str) -> Result<Arc<Self>, LoadError> {
-        let document = Document::load(text)?;
-        let faults = inspect(&document, &GIVEN).into_iter().map(shown).collect();
+        let mut document = Document::load(text)?;
+        let (steps, faults) = if has_steps(document.root()) {
+            let (steps, faults) = Steps::read(document.root());
+            document = steps.translate(text);
+            let show = |fault: Fault| WorkflowFault {
+                spec_path: Some(fault.path),
+                ..WorkflowFault::new(WorkflowFaultKind::Syntax, fault.message)
+            };
+            (Some(steps), faults.into_iter().map(show).collect())
+        } else {
+            (None, inspect(&document, &GIVEN).into_iter().map(shown).collect())
+        };
         let size = document.as_json().len();
-        Ok(Arc::new(Self { definition: Definition::read(&document), document, faults, size }))
+        Ok(Arc::new(Self { definition: Definition::read(&document), document, steps, faults, size }))
+    }
+
+    fn calls(&self) -> Vec<PackCall<'_>> {
+        if let Some(steps) = &self.steps {
+            let calls = steps.all().filter_map(|step| match &step.body {
+                Body::Action { reference, input, keys } => {
+                    Some(PackCall { place: step.path.clone(), keys: *keys, action: reference, input })
+                }
+                _ => None,
+            });
+            return calls.collect();
+        }
+        let calls = self.definition.tasks.iter().filter_map(|(name, task)| {
+            let (place, keys) = (format!("tasks.{name}"), ["action", "input"]);
+            Some(PackCall { place, keys, action: task.action.as_deref()?, input: &task.input })
+        });
+        calls.collect()
     }
 }
 
@@ -83,11 +113,8 @@ pub async fn examine_for(
         Ok(inspected) => inspected,
         Err(error) => return Ok(Err(error)),
     };
-    let calls = inspected.definition.tasks.iter().filter_map(|(name, task)| {
-        let (place, keys) = (format!("tasks.{name}"), ["action", "input"]);
-        Some(PackCall { place, keys, action: task.action.as_deref()?, input: &task.input })
-    });
-    let ContentFaults { actions, inputs } = content(services, execution, calls.collect()).await?;
+
+    let ContentFaults { actions, inputs } = content(services, execution, inspected.calls()).await?;
     let mut faults = [actions, inputs].concat();
     faults.sort_by(|a, b| (&a.schema_path, &a.spec_path).cmp(&(&b.schema_path, &b.spec_path)));
     faults.extend(inspected.faults.iter().cloned());

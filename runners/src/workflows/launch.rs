@@ -1,12 +1,12 @@
 //! Describes the engine's request for a task to admission.
 
-use content::registration::former_actions;
+use content::registration::former_actions::{self, TaskAction};
 use domain::access::acting;
 use domain::executions::admit::{self, approved_revision};
 use domain::executions::basis::purpose::is_in_cleanup;
 use domain::executions::{AdmittedExecution, Task};
 use domain::{DomainError, Result, Services};
-use model::{Execution, Id, Json, Object};
+use model::{Action, Execution, Id, Json, Object};
 use serde_json::Value;
 use workflow::engine::{ChildExecutionRequest, LaunchOutcome};
 
@@ -31,16 +31,21 @@ pub(super) async fn admit_task(
         let pack = order.action.split('.').next().unwrap_or_default();
         approved = Box::pin(approved_revision(services, parent, pack)).await?;
     }
-    let action = former_actions::resolve(services, parent, &order.action, approved).await?;
+    let is_derived = order.step.as_ref().is_some_and(|step| step.action.is_some());
+    let derived = is_derived.then(|| format!("{}{}{}", parent.registered_action(), Action::STEP_SEPARATOR, order.task));
+    let action = match is_derived {
+        true => TaskAction::of_workflow(parent),
+        false => former_actions::resolve(services, parent, &order.action, approved).await?,
+    };
     if action.is_removed && order.cleanup.is_none() && !is_in_cleanup(services, parent).await? {
         return Ok(Err(LaunchOutcome::Refused(format!("The pack of action \"{}\" was removed.", order.action))));
     }
-    let is_former = action.former.is_some();
-    let task = Task {
+    let is_former = is_derived || action.former.is_some();
+    let mut task = Task {
         parent,
         id: order.id,
         name: &order.task,
-        action: &order.action,
+        action: derived.as_ref().unwrap_or(&order.action),
         parameters,
         is_rendered: order.chain.is_some(),
         untrusted: order.untrusted.clone(),
@@ -58,7 +63,13 @@ pub(super) async fn admit_task(
         former_action: action.former,
         settings: order.settings,
     };
-    match admit::admit(services, task.into()).await {
+    let admitted = async {
+        if let Some(step) = &order.step {
+            Box::pin(super::steps::complete(services, &mut task, step)).await?;
+        }
+        admit::admit(services, task.into()).await
+    };
+    match admitted.await {
         Ok(admitted) => Ok(Ok(admitted)),
         Err(DomainError::Forbidden(denial)) => Ok(Err(LaunchOutcome::Refused(denial.to_string()))),
         Err(error @ (DomainError::Invalid(_) | DomainError::InvalidField { .. } | DomainError::NotFound(_))) => {

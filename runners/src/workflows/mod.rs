@@ -18,6 +18,7 @@ mod rerun;
 mod rerun_checks;
 mod rerun_plan;
 mod rerun_preview;
+mod steps;
 mod task_context;
 #[cfg(test)]
 mod tests;

@@ -90,13 +90,15 @@ impl Workflows {
         for node in current.graph.iter().flat_map(|graph| &graph.nodes) {
             let plan = services.catalog.plan(node.action.as_deref().unwrap_or_default()).await;
             let can_ask = |plan: &Plan| plan.is_workflow() || plan.runner.name == approval::RUNNER;
-            if !plan.map_err(DomainError::from)?.as_deref().is_some_and(can_ask) {
+            if !plan.map_err(DomainError::from)?.as_deref().is_some_and(can_ask)
+                && node.action.as_deref() != Some(workflow::steps::NESTED_ACTION)
+            {
                 continue;
             }
             let succeeded = WorkflowStatus::Execution(Status::Succeeded);
             let oldest = current.tasks.iter().find(|task| {
                 let has_run = node.with_items != Some(true) || task.items.flatten().is_some_and(|count| count > 0);
-                task.task == node.name && task.status == succeeded && has_run
+                task.task == node.name && task.status == succeeded && has_run && task.skipped.is_none()
             });
             let Some(query) = oldest.and_then(|task| task.id).map(|id| Query::eq("task_execution", id)) else {
                 continue;

@@ -21,7 +21,7 @@ impl Handler for GetExecutionDefinition {
     /// Returns 404 if the action has no file, or if its content of that time isn't stored any more.
     async fn handle(self, ctx: RequestContext) -> Result<Response<ExecutionDefinition>> {
         let execution = find(&ctx, &self.id, Permission::ExecutionView).await?;
-        let (reference, started) = (&execution.action, execution.start_timestamp);
+        let (reference, started) = (execution.registered_action(), execution.start_timestamp);
         ctx.require(Permission::ActionView, Target::action(reference))?;
         if let Some(text) = draft::definition(ctx.services(), &execution).await? {
             let path = "draft".to_owned();

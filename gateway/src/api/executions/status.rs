@@ -82,7 +82,7 @@ impl Handler for UpdateExecution {
             || execution.action_is_workflow && matches!(status, Status::Pausing | Status::Paused | Status::Resuming);
         if execution.parent.is_some() && (!only_steers || result.is_some()) {
             // Otherwise, permission to run a workflow would allow forging the outcome of its checks.
-            ctx.require(Permission::ActionExecute, Target::action(&execution.action))?;
+            ctx.require(Permission::ActionExecute, Target::action(execution.registered_action()))?;
         }
         if (!only_steers || result.is_some())
             && ctx.identity.grants.origin(&execution.action).is_some_and(GrantOrigin::is_restricted)

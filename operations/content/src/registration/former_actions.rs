@@ -42,6 +42,14 @@ pub struct TaskAction {
     pub is_removed: bool,
 }
 
+impl TaskAction {
+    /// Has the revisions of the workflow, and no action yet.
+    pub fn of_workflow(workflow: &Execution) -> Self {
+        let unpinned = || Box::new(PinnedRevisions { since: workflow.start_timestamp, packs: BTreeMap::new() });
+        Self { former: None, pinned: workflow.pinned.clone().unwrap_or_else(unpinned), is_removed: false }
+    }
+}
+
 /// Resolves the ref of an action for a task of `workflow`. An action that a user has deleted or disabled is so for
 /// running workflows too. `approved` is the revision of the action's pack to use, unless the workflow has one.
 pub async fn resolve(
@@ -50,9 +58,7 @@ pub async fn resolve(
     reference: &str,
     approved: Option<Id>,
 ) -> Result<TaskAction> {
-    let unpinned = || Box::new(PinnedRevisions { since: workflow.start_timestamp, packs: BTreeMap::new() });
-    let mut task =
-        TaskAction { former: None, pinned: workflow.pinned.clone().unwrap_or_else(unpinned), is_removed: false };
+    let mut task = TaskAction::of_workflow(workflow);
     let pack = reference.split('.').next().unwrap_or_default();
     if let Some(revision) = approved {
         task.pinned.packs.entry(pack.to_owned()).or_insert(revision);

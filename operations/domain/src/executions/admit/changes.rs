@@ -172,6 +172,8 @@ impl Comparison<'_> {
         match self.approved(pack).await? {
             // The holder was approved with the definition that it has.
             Some(approved) if approved.revision == revision && execution.id == holder.id => {}
+            // A step is a part of its workflow's file.
+            Some(approved) if approved.revision == revision && execution.registered_action() != action => {}
             Some(approved) if approved.revision == revision => {
                 let digest = json!(Plan::of_execution(services, execution).await?.action.digest());
                 if baseline::snapshot(services, approved.actions).await?.body[action] != digest {

@@ -109,7 +109,7 @@ async fn check_rights(services: &Services, rights: &dyn UserRights, execution: &
         users.extend(acting::principal_of_pack(services, pack).await?);
     }
     for user in &users {
-        require_execute(services, user.as_principal(), &execution.action).await?;
+        require_execute(services, user.as_principal(), execution.registered_action()).await?;
     }
     if execution.pool.is_default() {
         return Ok(());

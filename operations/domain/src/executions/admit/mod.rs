@@ -142,6 +142,9 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
 
 /// Fails if an action has attributes that some node of the cluster would reject or ignore.
 pub fn require_support(services: &Services, action: &model::Action) -> Result<()> {
+    if action.has_steps() {
+        services.require(Feature::STEPS)?;
+    }
     if action.internal {
         services.require(Feature::INTERNAL_ACTIONS)?;
     }

@@ -64,7 +64,8 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
         )));
     }
     if request.draft.is_none() {
-        request.draft_authors.clear();
+        // A nested list of steps has the authors of its workflow.
+        request.draft_authors.retain(|_| plan.is_workflow() && plan.action.step_source.is_some());
     } else if request.draft_authors.is_empty() {
         request.draft_authors.extend(request.context.requester().map(OwnedPrincipal::from));
     }
@@ -176,7 +177,8 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
 async fn resolve(services: &Services, request: &mut ExecutionRequest) -> Result<Arc<Plan>> {
     // Read first, so that the revision is never newer than the plan.
     let revision = services.catalog.revision(request.action.split('.').next().unwrap_or_default()).await?;
-    let registered = services.catalog.plan(&request.action).await?;
+    let is_step = request.former_action.as_ref().is_some_and(|action| action.step_source.is_some());
+    let registered = if is_step { None } else { services.catalog.plan(&request.action).await? };
     let plan = match request.former_action.take() {
         Some(action) if registered.as_ref().is_none_or(|plan| !Arc::ptr_eq(&plan.action, &action)) => {
             let runner = services.catalog.runner_type(&action.runner_type).await?;

@@ -82,8 +82,11 @@ impl<'a> Task<'a> {
     pub(super) async fn into_request(mut self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
         let (parent, notifies) = (self.parent, self.notifies);
         let depth = parent.depth.saturating_add(1);
-        rights::require_authors(services, &parent.authors, self.action).await?;
-        recursion::require_below_limit(services, parent, self.action, depth).await?;
+        if !self.is_own_step() {
+            rights::require_authors(services, &parent.authors, self.action).await?;
+            recursion::require_below_limit(services, parent, self.action, depth).await?;
+        }
+        let draft_authors = if self.is_own_step() { parent.authors.clone() } else { Vec::new() };
         let (mut authors, mut inherited) = (parent.authors.clone(), BTreeSet::new());
         if let Some(edited) = self.edits() {
             // The user of this re-run, or of an earlier one, wrote these.
@@ -110,6 +113,7 @@ impl<'a> Task<'a> {
             restricted: restricted::of_task(services, parent, &self.parameters, &self.untrusted),
             parameters: self.parameters,
             source: ParameterSource::Authors(authors),
+            draft_authors,
             caller_behavior: Some(parent.behavior),
             inherited,
             empty_literals: self.empty_literals,
@@ -139,6 +143,11 @@ impl<'a> Task<'a> {
         })
     }
 
+    /// Returns `true` for the script or nested list of a step, which whoever wrote the workflow may run.
+    fn is_own_step(&self) -> bool {
+        self.former_action.as_ref().is_some_and(|action| action.step_source.is_some())
+    }
+
     /// Returns the values that a re-run gives this item, or else its whole task.
     pub(super) fn edits(&self) -> Option<&'a Object> {
         let item = self.context.task().and_then(|link| u32::try_from(*link.item_id.get()?).ok());
@@ -154,7 +163,13 @@ impl<'a> Task<'a> {
             // An administrator's edits have no editor. A re-run of an earlier release has no continuation.
             let editor =
                 parent.continuation.as_ref().map_or(parent.user(), |continuation| continuation.editor.as_deref());
-            rights::require_editor(services, editor, &parent.action, Some(self.action)).await?;
+            rights::require_editor(
+                services,
+                editor,
+                parent.registered_action(),
+                Some(self.action).filter(|_| !self.is_own_step()),
+            )
+            .await?;
             let registered = services.catalog.action(self.action).await?;
             if let Some(action) = self.former_action.as_ref().or(registered.as_ref()) {
                 edits::require_same_deciders(self.name, &action.runner_type, &changed)?;

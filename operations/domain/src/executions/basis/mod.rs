@@ -54,7 +54,7 @@ impl<'a> Basis<'a> {
 
     pub async fn of(services: &'a Services, execution: &'a Execution) -> Result<Self> {
         Ok(Self {
-            action: &execution.action,
+            action: execution.registered_action(),
             purpose: purpose::of(services, execution).await?,
             principal: execution.context.principal().unwrap_or(services.system_user()),
             requester: execution.user().filter(|_| execution.parent.is_none() && execution.cause.is_none()),

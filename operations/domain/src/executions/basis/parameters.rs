@@ -27,7 +27,7 @@ impl Plan {
     /// The store's errors, or [`DomainError::Invalid`] if the action or its runner type no longer exists.
     pub async fn of_execution(services: &Services, execution: &Execution) -> Result<Arc<Self>> {
         let catalog = &services.catalog;
-        let plan = catalog.plan(&execution.action).await?;
+        let plan = catalog.plan(execution.registered_action()).await?;
         if let Some(plan) = plan.filter(|plan| plan.action_snapshot.id == execution.action_snapshot) {
             return Ok(plan);
         }

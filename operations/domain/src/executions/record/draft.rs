@@ -11,6 +11,8 @@ use crate::{Result, Services};
 
 /// Field of the snapshot.
 const DEFINITION: &str = "definition";
+/// Field with the script or nested list of a step, which takes the same permission.
+const STEP_SOURCE: &str = "step_source";
 
 /// Returns the snapshot of an action with a definition. It has no entry point: nodes of earlier releases don't know
 /// drafts, and reject the execution instead of running what is saved.
@@ -26,12 +28,16 @@ pub(crate) fn snapshot(action: &ResourceSnapshot, definition: &str) -> ResourceS
 /// Returns an action's snapshot as executions show it: with `draft` instead of the definition, which takes a permission
 /// on the action.
 pub fn shown(action: &Arc<ResourceSnapshot>) -> Verbatim<ActionSnapshot> {
-    let Some(fields) = action.body.as_object().filter(|fields| fields.contains_key(DEFINITION)) else {
+    let Some(fields) =
+        action.body.as_object().filter(|fields| fields.contains_key(DEFINITION) || fields.contains_key(STEP_SOURCE))
+    else {
         return action.clone().into();
     };
-    let others =
-        fields.iter().filter(|(name, _)| *name != DEFINITION).map(|(name, value)| (name.as_str(), value.clone()));
-    others.chain([("draft", true.into())]).collect::<Value>().into()
+    let others = fields
+        .iter()
+        .filter(|(name, _)| *name != DEFINITION && *name != STEP_SOURCE)
+        .map(|(name, value)| (name.as_str(), value.clone()));
+    others.chain(fields.contains_key(DEFINITION).then(|| ("draft", true.into()))).collect::<Value>().into()
 }
 
 /// Returns the users whose rights limit another execution of the same draft.
