@@ -39,7 +39,7 @@ async fn inspect(context: &Context) -> Result<()> {
         }
         _ => return Err(Error::failed("specify either --file or --action")),
     };
-    let request = InspectWorkflow.query(&InspectionQuery { warnings: Some(true) }).text(definition);
+    let request = InspectWorkflow.query(&InspectionQuery { warnings: Some(true), pack: None }).text(definition);
     let faults = context.client.send(request).await?.documents();
     let (is_strict, is_clean) = (context.matches.has("strict"), faults.is_empty());
     // Scripts read standard output, so it has the additional warnings only if they count as failures.

@@ -39,11 +39,12 @@ impl Handler for InspectWorkflow {
         // Clients also send the text as a JSON string.
         let quoted = if as_json { serde_json::from_str::<String>(text).ok() } else { None };
         let definition = quoted.as_deref().unwrap_or(text);
-        let wants_warnings = Self::query(&ctx)?.warnings == Some(true);
+        let query = Self::query(&ctx)?;
         let mut faults = engine(&ctx)?.inspect(definition).await?;
-        if wants_warnings {
+        if query.warnings == Some(true) {
+            let behavior = ctx.services().catalog.behavior(&query.pack.unwrap_or_default()).await?;
             let definition = definition.to_owned();
-            let warnings = tokio::task::spawn_blocking(move || content::lint::workflow_warnings(&definition));
+            let warnings = tokio::task::spawn_blocking(move || content::lint::workflow_warnings(&definition, behavior));
             faults.extend(warnings.await.map_err(ApiError::internal)?);
         }
         Response::json(&faults)

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use domain::{DomainError, Result};
 use model::Object;
+use workflow::steps::{Steps, has_steps};
 
 use crate::error::blocking;
 use crate::kind::Kind;
@@ -24,6 +25,8 @@ pub enum MetadataError {
     EmptyManifest { pack: String },
     #[error("pack.yaml: {0}")]
     UnreadableManifest(ReadError),
+    #[error("{0}")]
+    InvalidSteps(String),
 }
 
 #[derive(Debug)]
@@ -103,7 +106,12 @@ fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf], only: Op
             }
             None => dir.metadata_files(kind.plural()),
         };
-        paths.into_iter().map(metadata).filter(|file| kind != Kind::Webhook || defines_webhook(&dir, file)).collect()
+        paths
+            .into_iter()
+            .map(metadata)
+            .map(|file| if kind == Kind::Action { without_steps(&dir, file) } else { file })
+            .filter(|file| kind != Kind::Webhook || defines_webhook(&dir, file))
+            .collect()
     };
     // The configuration is no part of the pack.
     let kinds = Kind::IN_PACKS.into_iter().filter(|kind| *kind != Kind::Config);
@@ -132,6 +140,18 @@ fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf], only: Op
     }
 }
 
+/// Checks the steps that an action's file may have, and replaces them with the fields that run them.
+fn without_steps(dir: &PackDir, mut file: Metadata) -> Metadata {
+    if file.content.as_ref().is_ok_and(has_steps) {
+        file.content = read_text(&dir.path.join(&file.path)).map_err(MetadataError::from).and_then(|text| {
+            steps(&file.path, &text)
+                .map(Option::unwrap_or_default)
+                .map_err(|error| MetadataError::InvalidSteps(error.to_string()))
+        });
+    }
+    file
+}
+
 /// Reads a metadata file. Packs aren't trusted, so a link that leaves the pack is an error.
 fn inside(dir: &PackDir, path: &Path) -> Result<(Object, Option<String>), MetadataError> {
     let (root, real) = (dir.path.canonicalize(), path.canonicalize());
@@ -155,6 +175,21 @@ fn defines_webhook(dir: &PackDir, file: &Metadata) -> bool {
         tracing::warn!(pack = dir.name, file = file.path, "ignored: the file has neither sender nor secret_keys");
     }
     is_meant
+}
+
+/// Checks the steps of the file at `path`, and returns the metadata of its action; `None` if it has no steps.
+pub fn steps(path: &str, text: &str) -> Result<Option<Object>> {
+    let Ok((serde_json::Value::Object(file), duplicate)) = pycompat::yaml::load_with_duplicate(text) else {
+        return Ok(None);
+    };
+    if !has_steps(&file) {
+        return Ok(None);
+    }
+    if let Some(duplicate) = duplicate {
+        return Err(DomainError::Invalid(format!("{path}: {duplicate}")));
+    }
+    Steps::read_valid(&file, path, text).map_err(DomainError::Invalid)?;
+    Ok(Some(workflow::steps::metadata(&file, path)))
 }
 
 #[cfg(test)]

@@ -68,7 +68,14 @@ impl TestedPack {
         let (name, mut errors) = (self.dir.name.clone(), Vec::new());
         for path in self.dir.metadata_files("actions") {
             let file = self.dir.relative(&path);
-            let added = self.read_text(&file).and_then(|text| self.add_action(&name, &text, runners));
+            let added = self.read_text(&file).and_then(|text| {
+                let of_steps = checks::steps::read(&file, &text).map_err(|error| error.to_string())?;
+                self.add_action(
+                    &name,
+                    &of_steps.map_or(text, |metadata| pycompat::yaml::dump(&metadata.into())),
+                    runners,
+                )
+            });
             errors.extend(added.err().map(|error| format!("{file}: {error}")));
         }
         errors

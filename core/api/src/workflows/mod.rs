@@ -31,6 +31,8 @@ endpoints! {
 pub struct InspectionQuery {
     /// Also returns likely mistakes in an Orquesta workflow, with the severity `warning`.
     pub warnings: Option<bool>,
+    /// The pack by whose edition the warnings are judged.
+    pub pack: Option<String>,
 }
 
 /// A fault of a workflow's definition.

@@ -30,7 +30,7 @@ pub(super) async fn parse(
     definition: ActionDefinition,
     default_pack: &str,
 ) -> Result<(Action, Vec<FileChange>)> {
-    let ActionDefinition(mut body) = definition;
+    let mut body = super::steps::with_metadata(definition.0).await?;
     let runner = match body.get("runner_type").and_then(Value::as_str) {
         Some(name) => ctx.services().catalog.runner_type(checks::runner_names::current(name)?).await?,
         None => None,
@@ -42,6 +42,9 @@ pub(super) async fn parse(
     domain::executions::pools::require_support(ctx.services(), action.pool.is_some())?;
     domain::executions::admit::require_support(ctx.services(), &action)?;
     refuse_system_pack(&action.pack)?;
+    if action.has_steps() {
+        checks::steps::require_edition(ctx.services(), &action.pack).await?;
+    }
     if action.name.is_empty() || action.name.contains('/') {
         return Err(ApiError::bad_request(format!("Invalid action name \"{}\".", action.name)));
     }

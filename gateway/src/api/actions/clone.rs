@@ -4,6 +4,7 @@ use std::path::Path;
 
 use api::actions::{ActionCloneInput, CloneAction};
 use auth::{Permission, Target};
+use content::checks::steps;
 use content::registration::action_shares;
 use domain::rendering::authorship::SavedContent;
 use model::{Action, Id, RoleAssignment};
@@ -77,7 +78,9 @@ fn require(ctx: &RequestContext, permission: Permission, pack: &str, name: &str)
 
 /// Returns the clone. Its script is named after the clone and lies in the directory of the original's.
 fn renamed(source: &Action, pack: &str, name: &str, id: Id) -> Action {
-    let entry_point = if source.entry_point.is_empty() {
+    let entry_point = if source.has_steps() {
+        format!("{name}.yaml")
+    } else if source.entry_point.is_empty() {
         String::new()
     } else {
         let path = Path::new(&source.entry_point);
@@ -105,6 +108,11 @@ async fn copies(ctx: &RequestContext, source: &Action, clone: &Action) -> Result
     if !source.entry_point.is_empty() {
         let from = files::locate(ctx, &source.pack, &format!("actions/{}", source.entry_point)).await?;
         let script = files::read(&from, &source.entry_point, u64::MAX).await?;
+        if source.has_steps() {
+            steps::require_edition(ctx.services(), &clone.pack).await?;
+            let text = steps::renamed(&String::from_utf8_lossy(&script.bytes), &clone.name)?;
+            return Ok(vec![FileChange::write(&clone.metadata_file, text)]);
+        }
         // An executable script stays executable.
         let permissions = tokio::fs::metadata(&from).await.ok().map(|meta| meta.permissions());
         let path = format!("actions/{}", clone.entry_point);

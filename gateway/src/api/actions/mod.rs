@@ -6,6 +6,7 @@ mod clone;
 mod ownership;
 mod references;
 mod scripts;
+mod steps;
 
 use api::Raw;
 use api::actions::{

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use content::Kind;
-use content::checks::runner_names;
+use content::checks::{runner_names, steps};
 use domain::rendering::authorship::{SavedContent, Templates};
 use model::Object;
 use serde::Deserialize;
@@ -43,8 +43,11 @@ async fn record_contents(ctx: &RequestContext, pack: &str, root: &Path, changes:
         let Some(content) = change.content.clone() else { continue };
         let (pack, root, path) = (pack.to_owned(), root.to_owned(), PathBuf::from(&change.path));
         let identify = move || {
-            let file = SavedContent::from_file(&pack, &real_path(&root, &path), &content);
-            [Some(file), defined_action(&pack, &content)]
+            let path = real_path(&root, &path);
+            [
+                Some(SavedContent::from_file(&pack, &path, &content)),
+                defined_action(&pack, &path.to_string_lossy(), &content),
+            ]
         };
         for work in tokio::task::spawn_blocking(identify).await.map_err(ApiError::internal)?.into_iter().flatten() {
             work.record_author(ctx.services(), &ctx.identity.user).await?;
@@ -65,16 +68,19 @@ pub(super) fn real_path(root: &Path, path: &Path) -> PathBuf {
 
 /// Returns the name of the action that a file defines, if it is the metadata of one.
 pub(super) fn action_name(content: &[u8]) -> Option<String> {
-    metadata(content).map(|metadata| metadata.name)
+    metadata("", content).map(|metadata| metadata.name)
 }
 
-fn metadata(content: &[u8]) -> Option<Metadata> {
-    serde_json::from_value(pycompat::yaml::load(std::str::from_utf8(content).ok()?).ok()?).ok()
+fn metadata(path: &str, content: &[u8]) -> Option<Metadata> {
+    let file = pycompat::yaml::load(std::str::from_utf8(content).ok()?).ok()?;
+    let of_steps =
+        file.as_object().filter(|file| steps::has_steps(file)).map(|file| steps::metadata(file, path).into());
+    serde_json::from_value(of_steps.unwrap_or(file)).ok()
 }
 
 /// Returns the action that a file defines, if it is the metadata of one.
-fn defined_action(pack: &str, content: &[u8]) -> Option<SavedContent> {
-    let Metadata { name, runner_type, entry_point, parameters, notify, pool } = metadata(content)?;
+fn defined_action(pack: &str, path: &str, content: &[u8]) -> Option<SavedContent> {
+    let Metadata { name, runner_type, entry_point, parameters, notify, pool } = metadata(path, content)?;
     let runner_type = runner_names::current(&runner_type).ok()?;
     let (parameters, notify) = (parameters.unwrap_or_default(), notify.unwrap_or_default());
     let templates = Templates { parameters: &parameters, notify: &notify, pool: pool.as_deref() };

@@ -9,6 +9,7 @@ mod resources;
 mod routes;
 pub mod runner_names;
 mod secret_references;
+pub mod steps;
 mod team_limits;
 mod webhooks;
 

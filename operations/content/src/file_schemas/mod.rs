@@ -112,6 +112,18 @@ fn action() -> Value {
     let (mut schema, (parameter, definitions)) = (in_pack(&definitions::ACTION), parameter());
     schema["properties"]["parameters"]["additionalProperties"] = parameter;
     schema["definitions"] = definitions;
+    // A test checks that the file can be read.
+    let steps = pycompat::yaml::load(workflow::steps::SCHEMA).unwrap_or_default();
+    for field in workflow::steps::FIELDS {
+        schema["properties"][field] = steps["properties"][field].clone();
+    }
+    schema["definitions"]["step"] = steps["step"].clone();
+    let any_of =
+        |fields: &[&str]| json!({"anyOf": Vec::from_iter(fields.iter().map(|field| json!({"required": [field]})))});
+    schema["required"] = json!(["name"]);
+    schema["if"] = json!({"required": ["steps"]});
+    schema["then"] = json!({"not": any_of(&["runner_type", "entry_point"])});
+    schema["else"] = json!({"required": ["runner_type"], "not": any_of(&workflow::steps::FIELDS)});
     schema
 }
 

@@ -346,6 +346,9 @@ impl<'a> PackRegistration<'a> {
                 PackResource::Sensor(sensor) => upsert(services, &query, *sensor).await?,
                 PackResource::Rule(input) => self.rule(&query, *input).await?,
                 PackResource::Action(action) => {
+                    if action.has_steps() {
+                        checks::steps::check_edition(self.name(), self.files.manifest.fields()?)?;
+                    }
                     checks::file_parameters::require_everywhere(services, &action)?;
                     checks::runner_names::require_everywhere(services, &action.runner_type)?;
                     domain::executions::admit::require_support(services, &action)?;

@@ -16,6 +16,7 @@ use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::{Id, Json, Object, Status, Timestamp};
 use serde_json::{Value, json};
 use workflow::orquesta::{ActionRequest, Conductor, Env, ErrorEntry, Identity, TaskEvent, TaskRequest};
+use workflow::steps::{StepAction, StepRequest};
 
 use super::admission::{ApprovalRequest, admit};
 use super::mocks::{Mock, Mocks};
@@ -232,6 +233,13 @@ impl Driver<'_> {
     fn check(&self, task: &str, plan: Option<&Plan>, input: &mut Value) -> Result<Option<String>> {
         let transformed = input.as_object_mut().and_then(|input| PLACEHOLDER.resolve(input).err());
         let known = admit(self.pack, plan, input)?;
+        if let Some(step @ StepRequest { action: Some(action @ StepAction::Script { .. }), .. }) =
+            &self.rehearsal.conductor.step_request(task)
+        {
+            // A mock can't give a real file.
+            let fields = Object::from_iter(input.get("host").map(|host| ("host".to_owned(), host.clone())));
+            action.call("", task, step, fields)?;
+        }
         // A nested workflow may still decode the secret.
         if let Some(error) = transformed.filter(|_| !plan.is_some_and(Plan::is_workflow)) {
             return Ok(Some(error.to_string()));

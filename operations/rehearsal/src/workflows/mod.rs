@@ -14,6 +14,7 @@ use std::sync::Arc;
 use api::test_files::WorkflowTest;
 use api::workflow_tests::{TestFailure, WorkflowCoverage};
 use workflow::orquesta::{Document, InspectionFault, Program, Task, inspect};
+use workflow::steps::{Steps, has_steps};
 
 use self::coverage::Coverage;
 pub(crate) use self::driver::Rehearsal;
@@ -44,6 +45,15 @@ impl TestedWorkflow {
             return Err(format!("{file} is not an Orquesta workflow"));
         }
         let document = Document::load(definition).map_err(|error| format!("{file}: {error}"))?;
+        if has_steps(document.root()) {
+            let document = Steps::read_valid(document.root(), file, definition)?.translate(definition).with_file(file);
+            return Ok(Self {
+                file: file.to_owned(),
+                program: Program::from_document(&document),
+                faults: Vec::new(),
+                coverage: Coverage::default(),
+            });
+        }
         let (program, faults) =
             (Program::from_document(&document.with_behavior(pack.behavior)), inspect(&document, &GIVEN_VARIABLES));
         Ok(Self { file: file.to_owned(), program, faults, coverage: Coverage::default() })

@@ -49,7 +49,15 @@ pub fn read(mut document: Value, file: &Place, findings: &mut Findings) -> Optio
     }
     // The result of a task is a variable with its name.
     assignments.extend(names.into_iter().map(|name| (name, Value::Null)));
-    Some(Workflow { notation: Notation::Plain, inputs: Vec::new(), assignments, calls, config_reads: Vec::new() })
+    Some(Workflow {
+        notation: Notation::Plain,
+        inputs: Vec::new(),
+        assignments,
+        calls,
+        config_reads: Vec::new(),
+        steps: None,
+        orquesta: None,
+    })
 }
 
 /// Reports and removes a reference to a task that doesn't exist, at which the reading of the definition would stop.

@@ -28,7 +28,15 @@ pub fn read(document: &Value, file: &Place, findings: &mut Findings) -> Option<W
         }
     }
     let config_reads = super::config_keys::find(document, file);
-    let workflow = Workflow { notation: Notation::Context, inputs: Vec::new(), assignments, calls, config_reads };
+    let workflow = Workflow {
+        notation: Notation::Context,
+        inputs: Vec::new(),
+        assignments,
+        calls,
+        config_reads,
+        steps: None,
+        orquesta: None,
+    };
     workflow.report(mistral::inspect(document), &tasks, file, findings);
     code::each_template(document, file, &mut |text, place| {
         if !place.path.ends_with("description") {

@@ -1,6 +1,7 @@
 //! Checks of workflow definitions. Each language reports its own faults, and yields a [`Workflow`] for the checks that
 //! all have in common.
 
+mod actions;
 mod after_fail;
 mod chain;
 mod config_keys;
@@ -8,6 +9,7 @@ mod inquiries;
 mod jinja_names;
 mod mistral;
 mod orquesta;
+mod steps;
 mod waits;
 
 use std::collections::BTreeMap;
@@ -19,7 +21,8 @@ use domain::{Result, Services};
 use model::{Action, PackBehavior, WorkflowLanguage, suggest};
 use pycompat::yaml::Outline;
 use serde_json::Value;
-use workflow::orquesta::{FaultCause, InspectionFault};
+use workflow::orquesta::{Definition, FaultCause, InspectionFault};
+use workflow::steps::{Body, Steps, has_steps};
 
 use super::calls::Call;
 use super::code::Notation;
@@ -42,6 +45,8 @@ pub struct Workflow {
     pub assignments: Vec<(String, Value)>,
     pub calls: Vec<Call>,
     config_reads: Vec<config_keys::ConfigRead>,
+    steps: Option<Steps>,
+    orquesta: Option<Definition>,
 }
 
 /// Reads and inspects the definitions that the pack's actions run. Returns them by file. Blocks.
@@ -71,7 +76,10 @@ fn inspect(
     findings: &mut Findings,
 ) -> Option<Workflow> {
     match language {
-        WorkflowLanguage::Orquesta => orquesta::read(document, behavior, place, findings),
+        WorkflowLanguage::Orquesta => match document.as_object().filter(|file| has_steps(file)) {
+            Some(file) => Some(steps::read(file, place, findings)),
+            None => orquesta::read(document, behavior, place, findings),
+        },
         WorkflowLanguage::ActionChain => chain::read(document, place, findings),
         WorkflowLanguage::Mistral => mistral::read(&document, place, findings),
     }
@@ -83,10 +91,13 @@ pub async fn of_action(services: &Services, action: &Action) -> Result<Option<Wo
 }
 
 /// Returns the actions of a workflow's tasks; `None` if they aren't known. Mistral's own actions, such as `std.ssh`, aren't
-/// among the calls of its workflows.
+/// among the calls of its workflows, nor are the scripts of steps.
 pub async fn task_actions(services: &Services, action: &Action) -> Result<Option<Vec<String>>> {
     let found = of_action_with(services, action, |language, _| language).await?;
-    let found = found.filter(|(_, language)| *language != WorkflowLanguage::Mistral);
+    let has_scripts = |steps: &Steps| steps.all().any(|step| matches!(step.body, Body::Run { .. }));
+    let found = found.filter(|(workflow, language)| {
+        *language != WorkflowLanguage::Mistral && !workflow.steps.as_ref().is_some_and(has_scripts)
+    });
     Ok(found.map(|(workflow, _)| workflow.calls.into_iter().map(|call| call.action).collect()))
 }
 
@@ -120,8 +131,12 @@ pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known:
     for (file, workflow) in workflows {
         let parameters = parameters.remove(file).unwrap_or_default();
         Budget::within(|| {
+            let is_chain = workflow.notation == Notation::Plain && workflow.steps.is_none();
+            if let Some(definition) = &workflow.orquesta {
+                actions::check(definition, &Place::file(file), known, findings);
+            }
             workflow.check_inputs(&parameters, &Place::file(file).at("input"), findings);
-            if workflow.notation == Notation::Plain {
+            if is_chain {
                 let runner = known.runners.get(WorkflowLanguage::ActionChain.runner_type());
                 let all = runner
                     .into_iter()
@@ -131,8 +146,8 @@ pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known:
             }
             config_keys::check(&workflow.config_reads, &source.files.dir.name, known, findings);
             for call in &workflow.calls {
-                call.check(Some(&source.files.dir.name), workflow.notation == Notation::Context, known, findings);
-                if workflow.notation == Notation::Plain {
+                call.check(Some(&source.files.dir.name), !is_chain, known, findings);
+                if is_chain {
                     templates::check_config(&call.input, &call.input_place, &source.files.dir.name, known, findings);
                 }
             }
@@ -178,12 +193,16 @@ impl Workflow {
 }
 
 /// Returns the likely mistakes in an Orquesta definition that don't keep it from starting. Blocks.
-pub fn workflow_warnings(text: &str) -> Vec<WorkflowFault> {
+pub fn workflow_warnings(text: &str, behavior: PackBehavior) -> Vec<WorkflowFault> {
     budget::wait::compute_blocking(|| {
-        let document = pycompat::yaml::load(text).ok().filter(|document| !workflow::mistral::is_mistral(document));
+        let document = pycompat::yaml::load(text).ok().filter(|document| {
+            !workflow::mistral::is_mistral(document) && !document.as_object().is_some_and(has_steps)
+        });
         let mut findings = Findings::default();
         findings.bounded(&Place::default(), |findings| {
-            let Some(workflow) = document.and_then(|document| orquesta::review(&document, findings)) else { return };
+            let Some(workflow) = document.and_then(|document| orquesta::review(&document, behavior, findings)) else {
+                return;
+            };
             let texts = workflow.inputs.iter().filter(|(_, default)| !default.is_number() && !default.is_boolean());
             shell::check_inputs(&workflow, texts.map(|(name, _)| name.clone()).collect(), findings);
         });

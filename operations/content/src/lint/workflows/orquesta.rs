@@ -44,9 +44,9 @@ pub fn read(mut written: Value, behavior: PackBehavior, place: &Place, findings:
 }
 
 /// Like [`read`], but reports only what the inspection doesn't.
-pub fn review(written: &Value, findings: &mut Findings) -> Option<Workflow> {
+pub fn review(written: &Value, behavior: PackBehavior, findings: &mut Findings) -> Option<Workflow> {
     let document = Document::from_value(written.clone()).ok()?;
-    Some(check(written, &Definition::read(&document), &Place::default(), findings))
+    Some(check(written, &Definition::read(&document.with_behavior(behavior)), &Place::default(), findings))
 }
 
 /// `written` is the definition with its short forms.
@@ -91,7 +91,15 @@ fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut 
     let assignments = definition.inputs.iter().chain(&definition.vars).chain(published).map(pair).collect();
     let (inputs, config_reads) =
         (definition.inputs.iter().map(pair).collect(), super::config_keys::find(written, file));
-    Workflow { notation: Notation::Context, inputs, assignments, calls, config_reads }
+    Workflow {
+        notation: Notation::Context,
+        inputs,
+        assignments,
+        calls,
+        config_reads,
+        steps: None,
+        orquesta: Some(definition.clone()),
+    }
 }
 
 fn check_task(written: &Value, task: &Task, place: &Place, findings: &mut Findings) {

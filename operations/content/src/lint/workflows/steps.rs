@@ -1,0 +1,48 @@
+//! Checks of workflows that are lists of steps.
+
+use model::Object;
+use workflow::steps::{Body, Steps};
+
+use super::{Workflow, config_keys};
+use crate::lint::calls::Call;
+use crate::lint::code::Notation;
+use crate::lint::findings::{Findings, Place};
+use crate::lint::report::Code;
+
+pub fn read(file: &Object, place: &Place, findings: &mut Findings) -> Workflow {
+    let (steps, faults) = Steps::read(file);
+    for fault in faults {
+        findings.error(
+            Code::InvalidDefinition,
+            place.at(fault.path).word(&fault.word.unwrap_or_default()),
+            fault.message,
+        );
+    }
+    let mut calls = Vec::new();
+    for (section, list) in steps.lists() {
+        for (outer, step) in
+            list.iter().flat_map(|outer| std::iter::once(outer).chain(outer.nested()).map(move |step| (outer, step)))
+        {
+            let Body::Action { reference, input, keys } = &step.body else { continue };
+            let locals = [outer, step]
+                .into_iter()
+                .filter_map(|step| Some(("item".to_owned(), step.for_each.clone()?)))
+                .collect();
+            calls.push(Call {
+                locals,
+                is_cleanup: section.is_some(),
+                ..Call::new(reference, input.clone(), &place.at(&step.path), *keys)
+            });
+        }
+    }
+    let config_reads = config_keys::find(&file.clone().into(), place);
+    Workflow {
+        notation: Notation::Plain,
+        inputs: Vec::new(),
+        assignments: Vec::new(),
+        calls,
+        config_reads,
+        steps: Some(steps),
+        orquesta: None,
+    }
+}
