@@ -42,6 +42,8 @@ it("builds five tasks with an approval and a failure branch by mouse, runs them,
     await page.getByRole("listbox").getByText(expression, { exact: true }).click();
   };
   await button(page, "New workflow").click();
+  await page.getByLabel("Format").selectOption("orquesta");
+  await page.getByRole("dialog").getByLabel("Pack").fill("default");
   await button(page, "Create").click();
   expect(
     await page.getByRole("region", { name: "Actions" }).getByRole("listitem").first().innerText(),

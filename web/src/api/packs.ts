@@ -1,6 +1,6 @@
 import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
-import { request, requestAll, requestText, send } from "./request.ts";
+import { ApiError, request, requestAll, requestText, send } from "./request.ts";
 import type { Body } from "./routes.ts";
 import { type Schemas, schemasOf } from "./schemas.ts";
 import { reportWarnings, warningsIn } from "./warnings.ts";
@@ -194,4 +194,23 @@ export async function listPackSetups(signal?: AbortSignal): Promise<Map<string, 
 /** Returns `true` for the source of a pack that was uploaded, or created in the UI. */
 export function isUpload(source: string): boolean {
   return source.startsWith("squall://uploads");
+}
+
+/** Sends a request that adds something to a pack. If the pack doesn't exist, creates it and sends the request again. */
+export async function creatingPack<T>(pack: string, add: () => Promise<T>): Promise<T> {
+  try {
+    return await add();
+  } catch (error) {
+    if (
+      !(
+        error instanceof ApiError && /^(Content p|P)ack ".*" (is not found|doesn't exist)/.test(error.message)
+      )
+    )
+      throw error;
+  }
+  await createPack(pack).catch(error => {
+    // With 409, someone else has just created it.
+    if (!(error instanceof ApiError && error.status === 409)) throw error;
+  });
+  return add();
 }

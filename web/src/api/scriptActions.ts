@@ -1,6 +1,6 @@
 import type * as api from "./generated.ts";
-import { createPack } from "./packs.ts";
-import { ApiError, request, send } from "./request.ts";
+import { creatingPack } from "./packs.ts";
+import { request, send } from "./request.ts";
 import { warningsIn } from "./warnings.ts";
 
 export type ScriptAction = api.ScriptAction;
@@ -34,17 +34,7 @@ export async function getScript(ref: string, signal?: AbortSignal): Promise<Save
 
 /** Creates an action, and its pack if that is missing. */
 export async function createScript(body: ScriptAction): Promise<SaveResult> {
-  const create = async () => resultOf(await send("POST /api/v1/actions/scripts", { body }));
-  try {
-    return await create();
-  } catch (error) {
-    if (!(error instanceof ApiError && error.status === 404 && error.field === "pack")) throw error;
-  }
-  await createPack(body.pack).catch(error => {
-    // With 409, someone else has just created it.
-    if (!(error instanceof ApiError && error.status === 409)) throw error;
-  });
-  return create();
+  return creatingPack(body.pack, async () => resultOf(await send("POST /api/v1/actions/scripts", { body })));
 }
 
 /** Replaces an action if its files are still those that were read. */

@@ -21,6 +21,7 @@ export interface WorkflowTask {
   status: Status;
   started: number | null;
   ended: number | null;
+  isSkipped?: boolean;
   /** Its tries, oldest first. A task with items has one item here, which explains the status. */
   executions: Row[];
   /** How many items have which status; `null` for a task without items. */
@@ -92,7 +93,7 @@ export function taskOf(body: api.WorkflowTask, executions: Row[]): WorkflowTask 
   const time = (text: string | null): number | null => (text ? Date.parse(text) : null);
   const latest = executions.at(-1);
   const counts = Object.entries(body.item_counts ?? {}).filter(([status]) => isStatus(status));
-  const items = body.item_counts ? Object.fromEntries(counts) : null;
+  const items = body.item_counts && !body.skipped ? Object.fromEntries(counts) : null;
   // Workflows have statuses of their own between two tries.
   const own = isStatus(body.status) ? body.status : "running";
   return {
@@ -105,6 +106,7 @@ export function taskOf(body: api.WorkflowTask, executions: Row[]): WorkflowTask 
     executions,
     items,
     before: body.before ?? {},
+    isSkipped: body.skipped ?? undefined,
     workflow: body.workflow ? workflowOf(body.workflow) : null,
   };
 }

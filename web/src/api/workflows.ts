@@ -2,7 +2,7 @@ import { randomName } from "../platform.ts";
 import { toJson } from "../ui/json.ts";
 import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
-import { readFile } from "./packs.ts";
+import { creatingPack, readFile } from "./packs.ts";
 import type { RawExecution } from "./raw.ts";
 import { ApiError, request, requestText, send } from "./request.ts";
 
@@ -78,6 +78,34 @@ export async function saveParameters(
   });
 }
 
+/** Returns `true` for a workflow that is one file with a list of steps. */
+export function hasSteps({ entry_point, metadata_file }: StoredAction): boolean {
+  return metadata_file === `actions/${entry_point}`;
+}
+
+/** Makes a workflow with one step, and its pack if that doesn't exist. */
+export async function createSteps(pack: string, name: string): Promise<StoredAction> {
+  const file = `${name}.yaml`;
+  const content = `name: ${toJson(name)}\n${FIRST_STEPS}`;
+  const body = {
+    pack,
+    name,
+    runner_type: "orquesta",
+    entry_point: file,
+    metadata_file: `actions/${file}`,
+    data_files: [{ file_path: file, content }],
+  };
+  return creatingPack(pack, () => request("POST /api/v1/actions", { body }));
+}
+
+const FIRST_STEPS = `parameters:
+  who: {type: string, default: world}
+steps:
+  - name: greet
+    env: {WHO: "{{ who }}"}
+    run: echo "Hello, $WHO"
+`;
+
 /** Makes a workflow with one task that does nothing. */
 export async function createWorkflow(pack: string, name: string): Promise<StoredAction> {
   const action = {
@@ -93,9 +121,8 @@ export async function createWorkflow(pack: string, name: string): Promise<Stored
     { file_path: `${name}.yaml`, content: `---\n${metadata.join("")}` },
     { file_path: action.entry_point, content: FIRST_TEXT },
   ];
-  return request("POST /api/v1/actions", {
-    body: { ...action, metadata_file: `actions/${name}.yaml`, data_files: files },
-  });
+  const body = { ...action, metadata_file: `actions/${name}.yaml`, data_files: files };
+  return creatingPack(pack, () => request("POST /api/v1/actions", { body }));
 }
 
 const FIRST_TEXT = `version: 1.0
@@ -116,9 +143,17 @@ export function cloneAction(ref: string, pack: string, name: string): Promise<St
 export type InspectionFault = Pick<api.WorkflowFault, "type" | "message" | "spec_path" | "severity">;
 
 /** Returns the errors and warnings of an Orquesta definition. */
-export async function inspectWorkflow(text: string, signal?: AbortSignal): Promise<InspectionFault[]> {
+export async function inspectWorkflow(
+  text: string,
+  pack: string,
+  signal?: AbortSignal,
+): Promise<InspectionFault[]> {
   try {
-    return await request("POST /api/v1/workflows/inspect", { body: text, query: { warnings: true }, signal });
+    return await request("POST /api/v1/workflows/inspect", {
+      body: text,
+      query: { warnings: true, pack },
+      signal,
+    });
   } catch (error) {
     // The text is too far from a definition to be inspected.
     if (!(error instanceof ApiError) || error.status !== 400) throw error;

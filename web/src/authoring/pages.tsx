@@ -5,7 +5,7 @@ import { teamsQuery } from "../access/queries.ts";
 import { actionQuery } from "../actions/queries.ts";
 import { ApiError } from "../api/request.ts";
 import { getScript } from "../api/scriptActions.ts";
-import { preferredPack } from "../packs/preferredPack.ts";
+import { FIRST_PACK, preferredPack } from "../packs/preferredPack.ts";
 import { BUNDLED_PACKS } from "../packs/state.ts";
 import { usePacksFor } from "../packs/usePacksFor.ts";
 import { useCanEdit } from "../permissions.ts";
@@ -14,8 +14,6 @@ import { maintainedTeams } from "../teams.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { ScriptEditor } from "./ScriptEditor.tsx";
 import "./authoring.css";
-
-const FIRST_PACK = "scripts";
 
 export function NewActionPage(): ReactNode {
   const { user } = useSession();

@@ -37,9 +37,14 @@ export function HealthSummary(): ReactNode {
           <p>
             {help}
             {executions?.map(id => (
-<span key={id}>{" "}<Link to="/executions/$id" params={{ id }}>{id}</Link></span>
-))}
-{hasAbandoned && (
+              <span key={id}>
+                {" "}
+                <Link to="/executions/$id" params={{ id }}>
+                  {id}
+                </Link>
+              </span>
+            ))}
+            {hasAbandoned && (
               <>
                 {" "}
                 <Link to="/executions" search={{ status: "abandoned" }}>

@@ -89,7 +89,9 @@ export function diagnose(
     ...nodes.flatMap(node => nodeProblems(node, now)),
     ...(redundancy ? redundancyProblems(redundancy) : []),
     ...warnings(status?.node ?? "this node", health?.dependencies),
-    ...nodes.filter(node => node.is_up && node.name !== status?.node).flatMap(node => warnings(node.name, node.state?.dependencies)),
+    ...nodes
+      .filter(node => node.is_up && node.name !== status?.node)
+      .flatMap(node => warnings(node.name, node.state?.dependencies)),
     ...cordonProblems(nodes),
     ...(stalled.length > 0 ? stalled.map(stalledPool) : workProblems(work, now)),
   ];
@@ -120,7 +122,16 @@ function missingDependencies(
 
 function warnings(node: string, dependencies: Health["dependencies"] = []): Problem[] {
   return dependencies.flatMap(({ warning }) =>
-    warning ? [{ title: `${warning.title} on ${node}`, help: warning.text, executions: warning.executions, isWarning: true }] : [],
+    warning
+      ? [
+          {
+            title: `${warning.title} on ${node}`,
+            help: warning.text,
+            executions: warning.executions,
+            isWarning: true,
+          },
+        ]
+      : [],
   );
 }
 

@@ -6,7 +6,7 @@ import { useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { namedParameters } from "../api/raw.ts";
-import type { SavedWorkflow } from "../api/workflows.ts";
+import { hasSteps, type SavedWorkflow } from "../api/workflows.ts";
 import { executionQuery } from "../execution/queries.ts";
 import { useActionPermissions } from "../permissions.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
@@ -51,7 +51,9 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
   const search = route.useSearch();
   const selected = search.task;
   // The other languages are edited as text.
-  const layout = search.view ?? (workflow.action.runner_type === "orquesta" ? "graph" : "split");
+  const layout =
+    search.view ??
+    (workflow.action.runner_type === "orquesta" && !hasSteps(workflow.action) ? "graph" : "split");
   const navigate = route.useNavigate();
   const [kept] = useState(() => (isReadOnly ? null : readDraft(ref)));
   const { analysis, errors, text } = known;
@@ -100,7 +102,7 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
   }, [view, analyse, replace, kept]);
 
   const isInspected = isYaml && analysis !== null && analysis.language !== "chain";
-  const inspection = useInspection(isInspected ? text : null, analysis);
+  const inspection = useInspection(isInspected ? text : null, analysis, pack);
   const checked = isInspected
     ? inspection
     : { ...inspection, problems: errors, isCurrent: true, error: null };
@@ -221,7 +223,7 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
               />
             )}
             {!isYaml && <p className="canvas-note">Fix the YAML syntax errors to edit the graph.</p>}
-            {isYaml && analysis && !isOrquesta && (
+            {isYaml && analysis && !isOrquesta && analysis.language !== "steps" && (
               <p className="canvas-note">Action chains and Mistral workflows can only be edited as YAML.</p>
             )}
           </section>

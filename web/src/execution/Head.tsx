@@ -28,6 +28,8 @@ interface Props {
 export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
   const canEdit = useCanEdit(row.action);
   const canList = useCan("execution_list");
+  // The action of a step is `WORKFLOW/STEP`.
+  const registered = row.task ? row.action.replace(/\/\w+$/, "") : row.action;
   return (
     <header className="run-head">
       <nav aria-label="Breadcrumb">
@@ -37,7 +39,7 @@ export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
       </nav>
       <div className="run-title">
         <h1>
-          <Link to="/actions/$ref" params={{ ref: row.action }} title="View action">
+          <Link to="/actions/$ref" params={{ ref: registered }} title="View action">
             {raw.action?.title || row.action}
           </Link>
         </h1>
@@ -47,7 +49,7 @@ export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
           <Link
             className="button"
             to="/workflows/$ref"
-            params={{ ref: row.action }}
+            params={{ ref: registered }}
             search={{ run: row.id }}
             title="Edit the workflow with values from this execution"
           >

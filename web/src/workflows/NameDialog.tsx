@@ -7,6 +7,10 @@ interface Props {
   title: string;
   submit: string;
   name: string;
+  /** The preselected pack, if it isn't the preferred one. */
+  pack?: string;
+  /** Further fields. */
+  children?: ReactNode;
   isPending: boolean;
   error: Error | null;
   onSubmit: (place: { pack: string; name: string }) => void;
@@ -17,7 +21,7 @@ interface Props {
 export function NameDialog(props: Props): ReactNode {
   const { title, submit, isPending, error, onSubmit, onClose } = props;
   const packs = usePacksFor("action");
-  const [pack, setPack] = useState(preferredPack);
+  const [pack, setPack] = useState(props.pack ?? preferredPack);
   const [name, setName] = useState(props.name);
   return (
     <Dialog title={title} onClose={onClose}>
@@ -55,6 +59,7 @@ export function NameDialog(props: Props): ReactNode {
             onChange={event => setName(event.target.value)}
           />
         </label>
+        {props.children}
         {error && <p role="alert">{error.message}</p>}
         <footer>
           <button type="button" className="button" onClick={onClose}>

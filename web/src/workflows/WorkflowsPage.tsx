@@ -4,7 +4,8 @@ import { type ReactNode, useRef, useState } from "react";
 import { findActions } from "../actions/find.ts";
 import { LastDays } from "../actions/LastDays.tsx";
 import { actionsQuery, useActivity } from "../actions/queries.ts";
-import { createWorkflow } from "../api/workflows.ts";
+import { createSteps, createWorkflow } from "../api/workflows.ts";
+import { FIRST_PACK, preferredPack } from "../packs/preferredPack.ts";
 import { usePacksFor } from "../packs/usePacksFor.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
@@ -83,8 +84,10 @@ function NewWorkflow({ taken, onClose }: { taken: string[]; onClose: () => void 
   for (let number = 2; taken.includes(name); number++) name = `new_workflow_${number}`;
   const navigate = route.useNavigate();
   const client = useQueryClient();
+  const [format, setFormat] = useState("steps");
   const making = useMutation({
-    mutationFn: ({ pack, name }: { pack: string; name: string }) => createWorkflow(pack, name),
+    mutationFn: ({ pack, name }: { pack: string; name: string }) =>
+      (format === "steps" ? createSteps : createWorkflow)(pack, name),
     onSuccess: action => {
       void client.invalidateQueries({ queryKey: actionsQuery.queryKey });
       return navigate({ to: "/workflows/$ref", params: { ref: action.ref }, search: {} });
@@ -97,8 +100,17 @@ function NewWorkflow({ taken, onClose }: { taken: string[]; onClose: () => void 
       name={name}
       isPending={making.isPending}
       error={making.error}
+      pack={preferredPack() === "default" ? FIRST_PACK : undefined}
       onSubmit={making.mutate}
       onClose={onClose}
-    />
+    >
+      <label className="field">
+        <span>Format</span>
+        <select className="input" value={format} onChange={event => setFormat(event.target.value)}>
+          <option value="steps">Steps that run in order</option>
+          <option value="orquesta">Orquesta graph with parallel branches</option>
+        </select>
+      </label>
+    </NameDialog>
   );
 }

@@ -16,7 +16,7 @@ pub(super) fn check(test: &WorkflowTest, rehearsal: &Rehearsal) -> Vec<TestFailu
     let status = test.expected_workflow_status.map_or(Status::Succeeded, Status::from);
     let mut failures = Vec::from_iter(compare("expected_workflow_status", &json!(status), json!(state.status)));
     if let Some(expected) = &test.expected_task_sequence {
-        let [expected, actual] = task_names(expected, state.tasks.iter());
+        let [expected, actual] = task_names(expected, state.tasks.iter().filter(|task| !task.is_skipped));
         failures.extend(compare("expected_task_sequence", &expected.into(), actual.into()));
     }
     for (task, expected) in test.expected_task_inputs.iter().flatten() {

@@ -3,6 +3,7 @@ import { CLEANUP_SECTIONS, type CleanupSection } from "../../workflows/cleanup.t
 import { type Dialect, dialectOf, responseFieldsOf } from "../text/conditions.ts";
 import { chainTasksOf, type Language, languageOf, mistralTasksOf } from "../text/otherLanguages.ts";
 import { Source } from "../text/source.ts";
+import { stepsOf } from "../text/steps.ts";
 import { cleanupTargets, namesIn, type Place, placeOf, type Task, tasksOf } from "../text/workflow.ts";
 import { type Drawing, draw } from "./drawing.ts";
 
@@ -51,6 +52,7 @@ export function analyze(text: string, before?: Drawing): Analyzed {
 
 function describe(source: Source, before: Drawing | undefined): Analysis {
   const language = languageOf(source);
+  if (language === "steps") return describeSteps(source, before);
   const found = { orquesta: tasksOf, chain: chainTasksOf, mistral: mistralTasksOf }[language](source);
   const entries = new Map(language === "orquesta" ? source.entries(source.get(["tasks"])) : []);
   const cleanup = new Map(
@@ -73,6 +75,20 @@ function describe(source: Source, before: Drawing | undefined): Analysis {
     vars: declared("vars"),
     timeouts: { timeout: written("timeout"), cleanup_timeout: written("cleanup_timeout") },
     warnings: tasks.flatMap(task => unknownResponseFields(source, task)),
+  };
+}
+
+function describeSteps(source: Source, before: Drawing | undefined): Analysis {
+  const tasks = stepsOf(source);
+  return {
+    tasks,
+    drawing: draw(tasks, "steps", before),
+    language: "steps",
+    dialect: "jinja",
+    inputs: source.entries(source.get(["parameters"])).map(([name]) => name),
+    vars: [],
+    timeouts: { timeout: undefined, cleanup_timeout: undefined },
+    warnings: [],
   };
 }
 

@@ -47,7 +47,9 @@ export interface Drawing extends Layout {
 
 /** Draws tasks with what they lead to. Returns the drawing from before if it is the same: most changes are in a task. */
 export function draw(tasks: TaskDetail[], language: Language, before?: Drawing): Drawing {
-  const commands: string[] = { orquesta: COMMANDS, chain: [], mistral: MISTRAL_COMMANDS }[language];
+  const commands: string[] = { orquesta: COMMANDS, chain: [], steps: [], mistral: MISTRAL_COMMANDS }[
+    language
+  ];
   const nodes = new Map(tasks.map(task => [task.name, nodeOf(task, language)]));
   const names = [...nodes.keys()];
   const edges = tasks.flatMap(task =>

@@ -22,7 +22,7 @@ export interface Inspection {
 const NOTHING = { text: null, problems: [], error: null };
 
 /** Has the server inspect a text, whose analysis is given. */
-export function useInspection(text: Text | null, analysis: Analysis | null): Inspection {
+export function useInspection(text: Text | null, analysis: Analysis | null, pack: string): Inspection {
   const [known, setKnown] = useState<{ text: Text | null; problems: Problem[]; error: string | null }>(
     NOTHING,
   );
@@ -32,7 +32,7 @@ export function useInspection(text: Text | null, analysis: Analysis | null): Ins
     const stop = new AbortController();
     const inspect = async (): Promise<void> => {
       try {
-        const found = await inspectWorkflow(text.toString(), stop.signal);
+        const found = await inspectWorkflow(text.toString(), pack, stop.signal);
         const paths = found.map(fault => fault.spec_path);
         const places = found.length > 0 ? await findPlaces(text.toString(), paths, stop.signal) : [];
         const problems = found.map(({ message, severity }, index): Problem => {
@@ -52,7 +52,7 @@ export function useInspection(text: Text | null, analysis: Analysis | null): Ins
       clearTimeout(timer);
       stop.abort();
     };
-  }, [text, analysis, isCurrent]);
+  }, [text, analysis, pack, isCurrent]);
   return { problems: known.problems, error: known.error, isCurrent, retry: () => setKnown(NOTHING) };
 }
 

@@ -5,6 +5,7 @@ import { completeExpression, isInExpression, type Suggestions } from "../express
 import { type Site, scopeOf } from "../expressions/scope.ts";
 import type { LoadSamples } from "../expressions/useSamples.ts";
 import { COMMANDS } from "../text/workflow.ts";
+import { suggestInSteps } from "./suggestSteps.ts";
 
 export interface Known {
   loadActions: () => Promise<ActionSummary[]>;
@@ -45,6 +46,10 @@ export async function suggest(text: Text, at: number, known: Known): Promise<Sug
   const match = (pattern: RegExp): string | undefined => pattern.exec(line)?.[1];
   const tasks = known.analysis?.tasks ?? [];
 
+  if (known.analysis?.language === "steps" && !/^\s*action:/.test(line)) {
+    const [within] = keysAround(text, at);
+    return suggestInSteps({ at, line, within }, known.analysis, known.parametersOf);
+  }
   if (known.analysis && isInExpression(line)) {
     const site = siteAt(text, at);
     const samples = await known.loadSamples(tasks.find(task => task.name === site.task));

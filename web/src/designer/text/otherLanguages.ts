@@ -4,9 +4,10 @@ import { fieldOf, type Target, type Task, targetsOf } from "./workflow.ts";
 
 /** Action chains and Mistral workflows: they are drawn, but changed only in the text. */
 
-export type Language = "orquesta" | "chain" | "mistral";
+export type Language = "orquesta" | "chain" | "mistral" | "steps";
 
 export function languageOf(source: Source): Language {
+  if (source.get(["steps"]) && !source.get(["version"])) return "steps";
   if (isSeq(source.get(["chain"]))) return "chain";
   return ["2.0", "2"].includes(String(source.data(source.get(["version"])))) ? "mistral" : "orquesta";
 }

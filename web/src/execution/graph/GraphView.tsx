@@ -53,8 +53,9 @@ function Node({ box, instances, next, selected }: NodeProps): ReactNode {
   const isSelected = instances.some(task => task.executions.some(row => row.id === selected));
   const content = (
     <>
-      {latest && <StatusIcon status={latest.status} label />}
+      {latest && !latest.isSkipped && <StatusIcon status={latest.status} label />}
       <span>{box.name}</span>
+      {latest?.isSkipped && <small>Skipped</small>}
       {instances.length > 1 && <small>× {instances.length}</small>}
       {latest?.items && (
         <small title={countsText(latest.items)}>{sum(Object.values(latest.items))} items</small>

@@ -13,6 +13,7 @@ interface Props {
   note: string;
   /** `null` for a task that is still to come. */
   status: Status | null;
+  isSkipped?: boolean;
   /** The execution that a click selects. */
   selects: string | undefined;
   isSelected: boolean;
@@ -63,7 +64,7 @@ export function TaskLine(props: Props): ReactNode {
       <Bars segments={segments} scale={scale} />
       <td className="took">
         {time && <Elapsed from={time.from} to={time.to} />}
-        {!status && <small>Not started</small>}
+        {!status && <small>{props.isSkipped ? "Skipped" : "Not started"}</small>}
       </td>
     </tr>
   );

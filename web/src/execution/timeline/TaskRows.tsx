@@ -75,12 +75,13 @@ const Task = memo(function Task({ row, depth, shared, leadsTo }: TaskProps): Rea
       <TaskLine
         name={row.name}
         note={leadsTo ? `followed by  ${leadsTo}` : row.note}
-        status={task?.status ?? null}
+        status={task && !task.isSkipped ? task.status : null}
+        isSkipped={task?.isSkipped}
         selects={decisive?.id}
         isSelected={!isShown && decisive !== undefined && decisive.id === shared.selected}
         depth={depth}
         opener={hasMore ? { isOpen: isShown, toggle: () => setOpen(!isShown) } : undefined}
-        segments={task ? segmentsOfTask(task, shared.now) : []}
+        segments={task && !task.isSkipped ? segmentsOfTask(task, shared.now) : []}
         scale={shared.scale}
         time={timeOf(task)}
       />
@@ -90,7 +91,7 @@ const Task = memo(function Task({ row, depth, shared, leadsTo }: TaskProps): Rea
 });
 
 function timeOf(task: WorkflowTask | null): { from: number; to: number | null } | null {
-  if (!task || task.started === null) return null;
+  if (!task || task.started === null || task.isSkipped) return null;
   return { from: task.started, to: isCompleted(task.status) ? task.ended : null };
 }
 

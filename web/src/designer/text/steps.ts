@@ -1,0 +1,52 @@
+import { isSeq } from "yaml";
+import { isFields } from "../../ui/values.ts";
+import { CLEANUP_SECTIONS, type CleanupSection } from "../../workflows/cleanup.ts";
+import { rangeOf, type Source } from "./source.ts";
+import { fieldOf, type Task } from "./workflow.ts";
+
+/** A step, drawn as a task. */
+export interface Step extends Task {
+  data: Record<string, unknown>;
+  /** Set for the first step of a cleanup. */
+  cleanup?: CleanupSection;
+}
+
+/** Returns the steps in the order in which they run. A nested list follows the step around it. */
+export function stepsOf(source: Source): Step[] {
+  return [undefined, ...CLEANUP_SECTIONS].flatMap(cleanup =>
+    listOf(source, source.get([cleanup ?? "steps"]), true).map((step, at, all) => {
+      const next = all[at + 1];
+      const when = step.data.allow_failure === true ? "completed" : "succeeded";
+      const transitions = next
+        ? [{ when, targets: [{ name: next.name, from: next.from, to: next.to }], isPlain: true }]
+        : [];
+      return { ...step, transitions, cleanup: at === 0 ? cleanup : undefined };
+    }),
+  );
+}
+
+function listOf(source: Source, list: unknown, canNest: boolean): Step[] {
+  return (isSeq(list) ? list.items : []).flatMap(item => {
+    const data = source.data(item);
+    if (!isFields(data) || typeof data.name !== "string") return [];
+    const [from, to] = rangeOf(item);
+    const items = data.for_each ? { with: { items: data.for_each, batch: data.batch } } : {};
+    const step = {
+      name: data.name,
+      action: describe(data),
+      from,
+      to,
+      transitions: [],
+      data: { ...data, ...items },
+    };
+    return [step, ...(canNest ? listOf(source, fieldOf(source, item, "steps"), false) : [])];
+  });
+}
+
+function describe({ action, host, steps, ...others }: Record<string, unknown>): string {
+  if (typeof action === "string") return action;
+  if ("approve" in others) return "core.approve";
+  if (Array.isArray(steps))
+    return steps.length === 1 ? "Runs the next step" : `Runs the next ${steps.length} steps`;
+  return typeof host === "string" ? `Script on ${host}` : "Script";
+}
