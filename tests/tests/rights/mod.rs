@@ -4,6 +4,7 @@ mod answers;
 mod defaults;
 mod every_parameter;
 mod failed_hosts;
+mod steps;
 mod tokens;
 mod values;
 

@@ -18,6 +18,7 @@ pub enum Destination {
     Arguments,
     RemoteCommand,
     RemoteEnvironment,
+    Steps,
     HttpQuery,
     HttpBody,
     Page,
@@ -36,6 +37,7 @@ impl Destination {
         Self::Arguments,
         Self::RemoteCommand,
         Self::RemoteEnvironment,
+        Self::Steps,
         Self::HttpQuery,
         Self::HttpBody,
         Self::Page,
@@ -57,6 +59,7 @@ impl Destination {
             Self::HttpQuery | Self::HttpBody => "http",
             Self::Page | Self::Csv => "table",
             Self::Playbook => "playbook",
+            Self::Steps => "stepwise",
             Self::Notification => "notification",
         }
     }
@@ -104,6 +107,18 @@ impl Destination {
                     "headers": {"Content-Type": "application/json"},
                 });
                 (json!({"runner_type": "http-request", "parameters": schemas}), parameters)
+            }
+            Self::Steps => {
+                // The values pass a local script, its output and a nested list, before a remote script compares them.
+                let mut env = trip.map_fields(|name| format!("{{{{ {name} }}}}").into());
+                let here = json!({"name": "here", "env": env, "run": print_variables});
+                env["HERE"] = "{{ steps.here.stdout }}".into();
+                let there = json!({"name": "there", "host": REMOTE_HOST, "env": env, "run": format!("test \"$({print_variables})\" = \"$HERE\"")});
+                let steps = json!([here, {"name": "nested", "steps": [there]}]);
+                (
+                    json!({"parameters": schemas(trip), "steps": steps, "output": {"words": "{{ steps.here.stdout }}"}}),
+                    fields,
+                )
             }
             Self::Playbook => {
                 let print = json!({"debug": {"msg": "fields={{ fields | to_json }}"}});
@@ -169,6 +184,7 @@ impl Destination {
             Self::NestedDefault => read_fields(trip, &parameters["derived"][0]),
             Self::Environment | Self::Arguments => read_words(&result["stdout"]),
             Self::RemoteCommand | Self::RemoteEnvironment => read_words(&result[REMOTE_HOST]["stdout"]),
+            Self::Steps => read_words(&result["output"]["words"]),
             Self::HttpQuery => {
                 let request = lab.receiver.wait_for(&trip.pack, self.step()).await;
                 read_fields(trip, &url::form_urlencoded::parse(request.query.as_bytes()).into_owned().collect())

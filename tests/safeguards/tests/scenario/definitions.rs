@@ -48,12 +48,53 @@ pub fn definition(scenario: &Scenario, setup: &Setup, action: &str) -> String {
             if let Some(timeout) = workflow.timeout {
                 document["timeout"] = json!(timeout);
             }
-            document
+            let can_be_steps = action != RESTORE && setup.has(&Switch::SecondEdition(Pack::Ops));
+            as_steps(workflow, &document).filter(|_| can_be_steps).unwrap_or(document)
         }
         Language::Mistral => json!({"version": "2.0", action: {"input": INPUT, "tasks": tasks(mistral_task)}}),
         Language::Chain => chain(scenario, setup, action),
     };
     format!("{document:#}")
+}
+
+/// Writes an Orquesta definition as steps, if they can say the same.
+fn as_steps(workflow: &Workflow, document: &Value) -> Option<Value> {
+    let parameters = Map::from_iter(model::texts(document.get("input")).into_iter().map(|name| (name, json!({}))));
+    let mut file = json!({"parameters": parameters, "output": document["output"][0]});
+    for (section, key) in
+        [(None, "steps"), (Some(Cleanup::OnFailure), "on_failure"), (Some(Cleanup::Finally), "finally")]
+    {
+        let (mut steps, mut previous) = (Vec::new(), None);
+        for (name, task) in workflow.tasks.iter().filter(|(_, task)| task.cleanup == section) {
+            let is_special = task.on_failure
+                || task.delayed
+                || task.polls
+                || task.concurrency.is_some()
+                || task.does == Job::AwaitCallback;
+            if is_special
+                || workflow.short_cleanup
+                || task.items.is_some() && task.batch.is_none()
+                || !workflow.predecessors(task).eq(previous.replace(name.as_str()))
+            {
+                return None;
+            }
+            let mut step = document["tasks"][name].as_object()?.clone();
+            step.remove("next");
+            step.insert("name".to_owned(), json!(name));
+            if let Some(Value::Object(with)) = step.remove("with") {
+                step.extend(with.into_iter().filter(|(key, _)| key != "items"));
+                step.insert("for_each".to_owned(), (0..task.items?).collect());
+            }
+            steps.push(step);
+        }
+        if !steps.is_empty() {
+            file[key] = json!(steps);
+        }
+    }
+    if let Some(timeout) = workflow.timeout {
+        file["timeout"] = json!(timeout);
+    }
+    serde_json::from_str(&file.to_string().replace("<% ctx", "{{ ").replace("<%", "{{").replace("%>", "}}")).ok()
 }
 
 fn successors<'a>(workflow: &'a Workflow, name: &str, on_failure: bool) -> Option<Vec<&'a String>> {
