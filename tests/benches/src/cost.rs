@@ -19,7 +19,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The cost of one execution of an action, with its tasks.
 pub struct Cost {
     action: &'static str,
-    cpu_millis: f64,
+    pub cpu_millis: f64,
     per_second: f64,
 }
 
@@ -86,7 +86,7 @@ pub async fn compare(bin_dirs: &[PathBuf], measure: impl AsyncFn(&Path) -> Resul
 }
 
 /// Returns the minimum, the median and the maximum of at least one value.
-fn spread(values: impl Iterator<Item = f64>) -> [f64; 3] {
+pub fn spread(values: impl Iterator<Item = f64>) -> [f64; 3] {
     let mut values = Vec::from_iter(values);
     values.sort_by(f64::total_cmp);
     [0, values.len() / 2, values.len() - 1].map(|place| values[place])

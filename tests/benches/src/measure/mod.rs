@@ -21,6 +21,7 @@ mod python_packs;
 mod rules;
 mod schedules;
 mod search;
+mod steps;
 mod storms;
 mod teams;
 mod timers;
@@ -45,7 +46,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules many-rules search storms elements fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-growth workflow-tests waits validation python python-packs sensors pack-edits oversized parameters api history teams schedules installation fleet purge";
+const ALL: &str = "idle latency throughput rules many-rules search storms elements fairness criteria chat timers cli workflows workflow-cost steps workflow-context workflow-growth workflow-tests waits validation python python-packs sensors pack-edits oversized parameters api history teams schedules installation fleet purge";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -83,6 +84,7 @@ pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: 
             "installation" => Box::pin(installation::run(&bench)).await?,
             "teams" => teams::run(&bench).await?,
             "workflows" => workflows::run(&bench).await?,
+            "steps" => steps::run(&bench).await?,
             "workflow-cost" => workflow_cost::run(&bench, bin_dirs).await?,
             "workflow-context" => workflow_context::run(&bench).await?,
             "workflow-growth" => workflow_growth::run(&bench).await?,
