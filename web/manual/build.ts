@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { gzipSync } from "node:zlib";
 import { renderMermaidSVG } from "beautiful-mermaid";
+import { transformWithOxc } from "vite";
 import { helpPage } from "../src/frame/help.ts";
 import { SECTIONS } from "./sections.ts";
 import { collectSources, listFiles, placeOf, REPOSITORY, type Sources } from "./sources.ts";
@@ -14,6 +15,8 @@ import { summarize } from "./summary.ts";
 const OUTPUT = "dist/manual";
 /** Files that the result depends on, besides the pages and this folder. */
 const OTHER_INPUTS = ["Cargo.toml", "web/src/icon.svg", "web/src/frame/help.ts"];
+
+const { code: ranking } = await transformWithOxc(readFileSync("manual/ranking.ts", "utf8"), "ranking.ts");
 
 function write(path: string, content: string | Buffer): void {
   mkdirSync(dirname(path), { recursive: true });
@@ -48,6 +51,7 @@ function prepareBook(book: string, sources: Sources): void {
   const settings = [readFileSync("manual/book.toml", "utf8"), "[output.html.redirect]", ...redirects];
   write(join(book, "book.toml"), settings.join("\n"));
   cpSync("manual/manual.css", join(book, "manual.css"));
+  write(join(book, "ranking.js"), `{${ranking.replace("export {};", "")}}`);
   cpSync("src/icon.svg", join(book, "theme/favicon.svg"));
   write(join(book, "theme/fonts/fonts.css"), "/* The manual uses the system's fonts. */\n");
 }

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, inject, it } from "vitest";
 import { SECTIONS } from "../manual/sections.ts";
 import { helpPage } from "../src/frame/help.ts";
 import { launch, picture, signIn, visit } from "./browser.ts";
+import questions from "./questions.json" with { type: "json" };
 
 const MANUAL = `${inject("base")}/manual/`;
 
@@ -69,5 +70,22 @@ it.each([1440, 320])("opens a page's section and searches, at a width of %i", as
   await page.locator("h2:target", { hasText: "LDAP" }).waitFor();
   await picture(page, `manual-result-${width}`);
   expect(faults).toEqual([]);
+  await context.close();
+});
+
+it("has the answer to nine of ten questions among its first five results", async () => {
+  const { context, page } = await visit(browser, `${MANUAL}index.html`);
+  await page.getByRole("button", { name: "Toggle Searchbar" }).click();
+  const unanswered = [];
+  for (const [question, answer] of Object.entries(questions)) {
+    await page.getByRole("searchbox").fill(question);
+    await page.keyboard.press("End");
+    await page.locator("#mdbook-searchresults-header", { hasText: question }).waitFor();
+    const links = await page
+      .locator("#mdbook-searchresults a")
+      .evaluateAll(all => all.slice(0, 5).map(link => link.getAttribute("href")?.replace(/\?[^#]*/, "")));
+    if (!links.some(link => link?.match(answer))) unanswered.push(question);
+  }
+  expect(unanswered.length, unanswered.join("; ")).toBeLessThanOrEqual(Object.keys(questions).length / 10);
   await context.close();
 });
