@@ -237,7 +237,7 @@ def reader_environment(programs: Path, home: Path) -> dict[str, str]:
 def check_demo_listings() -> None:
     rule = (ROOT / DEMO_RULE).read_text()
     for page in DEMO_PAGES:
-        listing = code_blocks((ROOT / page).read_text())[0]
+        listing = next(block for block in code_blocks((ROOT / page).read_text()) if "trigger:" in block.text)
         if not rule.endswith(listing.text):
             raise ExampleError(f"{page}:{listing.line}: the rule differs from {DEMO_RULE}")
 
