@@ -4870,6 +4870,7 @@ export interface components {
             ready: boolean;
             /** @description Why it isn't ready, or a short fact about it. */
             detail: string;
+            warning?: components["schemas"]["NodeWarning"] | null;
         };
         /**
          * @description Work that exactly one node does at a time.
@@ -5546,6 +5547,17 @@ export interface components {
              * @default false
              */
             draining: boolean;
+        };
+        /** @description A condition of a node that needs an operator. Health checks show it without a login, so it names no content. */
+        NodeWarning: {
+            /** @description A few words, which change only when the condition does. */
+            title: string;
+            /** @description The details, and what to do. */
+            text: string;
+            /** @description Executions that cause the condition. */
+            executions: string[];
+            /** @description The condition is expected to end by itself, so routes don't report it. */
+            is_routine: boolean;
         };
         OldestWaitingExecution: {
             id: string;
@@ -6334,7 +6346,7 @@ export interface components {
          * @description An event that a route can report.
          * @enum {string}
          */
-        RouteEvent: "failed" | "recovered" | "late" | "approval" | "redundancy";
+        RouteEvent: "failed" | "recovered" | "late" | "approval" | "redundancy" | "node";
         RouteTest: {
             delivered: boolean;
             /** @description The reason why the sample wasn't delivered. */
@@ -7600,6 +7612,8 @@ export interface components {
             before?: {
                 [key: string]: number;
             } | null;
+            /** @description `true` for a step whose condition was false, or whose list was empty. Its status is `succeeded`. */
+            skipped?: boolean | null;
             /**
              * Format: uint
              * @description Number of items, once the task has completed.
@@ -7773,6 +7787,7 @@ export type NodeCordon = components['schemas']['NodeCordon'];
 export type NodeLease = components['schemas']['NodeLease'];
 export type NodeReadiness = components['schemas']['NodeReadiness'];
 export type NodeSession = components['schemas']['NodeSession'];
+export type NodeWarning = components['schemas']['NodeWarning'];
 export type OldestWaitingExecution = components['schemas']['OldestWaitingExecution'];
 export type OutputBeginEvent = components['schemas']['OutputBeginEvent'];
 export type OutputChunk = components['schemas']['OutputChunk'];
@@ -15966,6 +15981,8 @@ export interface operations {
             query?: {
                 /** @description Also returns likely mistakes in an Orquesta workflow, with the severity `warning`. */
                 warnings?: boolean;
+                /** @description The pack by whose edition the warnings are judged. */
+                pack?: string;
             };
             header?: {
                 /** @description Identifies the request, so that repeating it takes effect only once. */
