@@ -35,6 +35,7 @@ use in_progress::InProgress;
 
 /// Shortest time between two messages that trigger instances were processed.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
+const MAX_WIDE_INSTANCES: usize = 4;
 
 #[derive(Debug)]
 struct RulesEngine {
@@ -43,6 +44,8 @@ struct RulesEngine {
     rules: CompiledRules,
     /// Long lists of rules are matched for at most as many instances at a time as there are processors.
     blocking_matches: Semaphore,
+    /// Turns for instances that start many executions. All other writes, such as a mute, wait behind their commits.
+    wide_instances: Semaphore,
     in_progress: InProgress,
     processed: Notify,
     locks: flow::KeyLocks,
@@ -60,6 +63,7 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
             settings,
             rules,
             blocking_matches,
+            wide_instances: Semaphore::new(MAX_WIDE_INSTANCES),
             in_progress: InProgress::default(),
             processed: Notify::new(),
             locks: flow::KeyLocks::default(),

@@ -11,6 +11,7 @@ use domain::{DomainError, Services};
 use expr::criteria::{Element, Selection};
 use model::{EnforcementStatus, InstanceStatus, RuleEnforcement, TriggerInstance, Versioned};
 use store::{Batch, StoreError, StoreExt};
+use tokio::sync::SemaphorePermit;
 
 use super::RulesEngine;
 use super::enforce::{Cause, Enforced, enforce, is_of_match};
@@ -21,6 +22,8 @@ use crate::Result;
 
 /// Memory of prepared executions from which they are committed before the next rule is enforced.
 const MAX_PREPARED_BYTES: usize = 4 << 20;
+/// Number of executions from which an instance waits for its turn.
+const WIDE_INSTANCE: usize = 50;
 
 /// Matches the rules and enforces those that match. When this returns `Ok`, the instance is processed or has failed.
 pub(super) async fn process(engine: &RulesEngine, instance: Arc<Versioned<TriggerInstance>>) -> Result<()> {
@@ -64,6 +67,7 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
     // Each execution has a copy of the payload.
     let payload_bytes = if matched.len() > 1 { instance.payload.footprint() } else { 0 };
     let lineage = if matched.is_empty() { Lineage::default() } else { Lineage::read(services, instance).await? };
+    let _turn = take_turn(engine, &matched).await?;
     let (brakes, count) = (services.catalog.brakes().await?, matched.len());
     for (nth, Match { rule, elements }) in matched.into_iter().enumerate() {
         let is_limited =
@@ -102,6 +106,25 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
         }
     }
     end(services, instance, InstanceStatus::Processed, records, executions).await
+}
+
+/// Returns `None` at once unless the instance starts many executions together.
+async fn take_turn<'a>(engine: &'a RulesEngine, matched: &[Match<'_>]) -> Result<Option<SemaphorePermit<'a>>> {
+    if !is_wide(&engine.services, matched).await? {
+        return Ok(None);
+    }
+    let turn = engine.wide_instances.acquire().await.ok();
+    // Its rules may have been muted meanwhile.
+    Ok(if is_wide(&engine.services, matched).await? { turn } else { None })
+}
+
+async fn is_wide(services: &Services, matched: &[Match<'_>]) -> Result<bool> {
+    if matched.len() < WIDE_INSTANCE {
+        return Ok(false);
+    }
+    let (brakes, now) = (services.catalog.brakes().await?, services.now());
+    Ok(matched.iter().filter(|one| one.elements.is_none() && brakes.find(&one.rule.rule, "", now).is_none()).count()
+        >= WIDE_INSTANCE)
 }
 
 /// Stores an execution with its enforcement. If even these are too large, there is no execution, and the returned
