@@ -16,6 +16,7 @@ import {
   finished,
   login,
   manyTasks,
+  run,
 } from "./api.ts";
 import { asAdministrator, checkAccessibility, launch, picture, visit } from "./browser.ts";
 import { node, panel } from "./designer.ts";
@@ -280,5 +281,30 @@ it("draws a Mistral workflow, which is changed in the text only", async () => {
   expect(await panel(page, "left").count()).toBe(0);
   expect(await definitionOf(api, flow)).toBe(definition);
   expect(faults).toEqual([]);
+  await context.close();
+});
+
+it("starts a new workflow with steps, which have completion, live errors and a graph", async () => {
+  const { context, page } = await visit(browser, "/workflows", signedIn);
+  await page.getByRole("button", { name: "New workflow" }).click();
+  await page.getByRole("dialog").getByLabel("Pack").fill("listed");
+  await page.getByRole("dialog").getByLabel("Name").fill("hello");
+  await page.getByRole("button", { name: "Create" }).click();
+  name = "listed.hello";
+  await node(page, "greet").waitFor();
+  const text = await definitionOf(api, name);
+  await editor(page).fill(`${text}  - name: bye\n    run: date\n    allow_f`);
+  await page.keyboard.press("Control+Space");
+  await page.getByRole("option", { name: /allow_failure/ }).waitFor();
+  const withStep = (read: string): string =>
+    `${text}  - {name: bye, run: date, if: "{{ steps.${read}.stdout == '' }}"}\n`;
+  await editor(page).fill(withStep("gret"));
+  await page.getByText('Did you mean "greet"?').first().waitFor();
+  await node(page, "bye").waitFor();
+  await picture(page, "designer-steps");
+  await editor(page).fill(withStep("greet"));
+  expect(await save(page)).toBe(withStep("greet"));
+  await page.goto(`/executions/${(await run(api, name, {})).id}`);
+  await page.getByText("Skipped", { exact: true }).first().waitFor();
   await context.close();
 });

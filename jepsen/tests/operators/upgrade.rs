@@ -49,7 +49,7 @@ async fn waiting_work_survives_a_rolling_upgrade() -> Result<()> {
     let context = RunContext { pace: Pace::Adaptive, ..RunContext::new(api, nodes, &shared, seed()) };
     let work = RunningWorkloads::start(context, &WORKLOADS).await?;
 
-    lab.options.bin_dir = None;
+    let former = lab.options.bin_dir.take();
     for node in 0..zoned {
         println!("upgrading {}", lab.nodes[node].name);
         lab.stop(node, TEST_TIMEOUT).await?;
@@ -62,6 +62,11 @@ async fn waiting_work_survives_a_rolling_upgrade() -> Result<()> {
         }
     }
     assert_eq!(data_format(&first).await, Some(former_format), "the pool's node still runs the former release");
+    let files = json!({"files": {"actions/a.yaml": "{name: a, steps: [{name: b, run: date}]}"}});
+    first.post("/v1/packs", &json!({"ref": "late", "edition": 2})).await?;
+    let add_steps = || first.call(Method::PUT, "/v1/packs/late/files", Some(&files));
+    let refused = add_steps().await?;
+    assert!(refused.text.contains("until all nodes"), "{refused:?}");
 
     lab.stop(zoned, TEST_TIMEOUT).await?;
     let waiting = first.post("/v1/executions", &json!({"action": "core.noop", "pool": "dmz"})).await?;
@@ -79,6 +84,14 @@ async fn waiting_work_survives_a_rolling_upgrade() -> Result<()> {
         queue.drain(&first, &lab.nodes[zoned].name).await?;
     }
     assert_nothing_failed(&work.stop().await);
+    assert_eq!(add_steps().await?.status, 200);
+    let policy = json!({"pack": "late", "name": "ask", "resource_ref": "late.a", "policy_type": "action.approval", "parameters": {}});
+    first.post("/v1/policies", &policy).await?;
+    lab.stop(zoned, TEST_TIMEOUT).await?;
+    lab.options.bin_dir = former;
+    lab.launch(zoned)?;
+    let is_refused = || async { lab.nodes[zoned].log().contains("format 2").then_some(()) };
+    eventually("the former release refuses data with a safeguard", TEST_TIMEOUT, is_refused).await;
     Ok(fs::remove_dir_all(shared)?)
 }
 
