@@ -169,7 +169,10 @@ impl From<StoreError> for ApiError {
             StoreError::TooLarge { .. } => Self::new(StatusCode::PAYLOAD_TOO_LARGE, error.to_string()),
             StoreError::Full(_) => Self {
                 status: StatusCode::INSUFFICIENT_STORAGE,
-                ..Self::unavailable("No storage space is left. Reads still work.").detail(error)
+                ..Self::unavailable(
+                    "No storage space is left. Reads still work. Free some space on the node, or run squall purge.",
+                )
+                .detail(error)
             },
             StoreError::Unavailable(_) => {
                 Self::unavailable("The database is unavailable. Try again later.").detail(error)

@@ -327,12 +327,15 @@ async fn commit(
     stats: &TimerStats,
     stop: &CancellationToken,
 ) -> bool {
+    let mut has_warned = false;
     while let Err(error) = store_ticks(services, batch.clone(), ticks).await {
         if let StoreError::StaleFence { current, .. } = error {
             tracing::warn!(current, "another node holds the timers duty");
             return false;
         }
-        tracing::warn!(%error, ticks = ticks.len(), "can't store ticks; trying again");
+        if !std::mem::replace(&mut has_warned, true) {
+            tracing::warn!(%error, ticks = ticks.len(), "can't store ticks; trying again");
+        }
         if !pause(DEPENDENCY_RETRY_DELAY, stop).await {
             return false;
         }
