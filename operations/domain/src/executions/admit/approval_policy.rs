@@ -21,6 +21,8 @@ use crate::{Result, Services};
 
 pub const POLICY: &str = "action.approval";
 
+/// The parameter that names the rules whose ticks need no approval.
+pub(super) const EXEMPT_SCHEDULES: &str = "exempt_schedules";
 const ACTION: &str = "core.approve";
 /// Room for the action's title in that of an approval.
 const MAX_ACTION_TITLE_CHARS: usize = 100;
@@ -31,6 +33,19 @@ const SHORT_PARAMETER_CHARS: usize = 300;
 
 pub(super) async fn find(services: &Services, action: &str) -> Result<Option<Arc<Policy>>> {
     Ok(services.catalog.policies_of(action).await?.iter().find(|policy| policy.policy_type == POLICY).cloned())
+}
+
+/// Returns the policy of an execution's action, unless the execution is the tick of an exempt schedule.
+pub(super) async fn guarding(services: &Services, execution: &Execution) -> Result<Option<Arc<Policy>>> {
+    let is_timer =
+        |name: &str| model::trigger::timer::TYPES.iter().any(|timer| timer.strip_prefix("core.") == Some(name));
+    let tick = execution.cause.as_ref().filter(|cause| {
+        execution.started_by.is_none() && execution.parent.is_none() && is_timer(&cause.trigger_type_name)
+    });
+    let exempts = |policy: &Policy| {
+        tick.is_some_and(|tick| model::texts(policy.parameters.get(EXEMPT_SCHEDULES)).contains(&tick.rule_ref))
+    };
+    Ok(find(services, &execution.action).await?.filter(|policy| !exempts(policy)))
 }
 
 pub(super) fn approval_id(guarded: Id) -> Id {
@@ -73,7 +88,7 @@ pub(super) async fn question(
     };
     let shown = shown_parameters(services, guarded, &fixed, snapshots).await?;
     let mut parameters = policy.parameters.clone();
-    parameters.retain(|_, value| !value.is_null());
+    parameters.retain(|name, value| name != EXEMPT_SCHEDULES && !value.is_null());
     parameters.entry("title").or_insert_with(|| title.into());
     let introduction = parameters.get("details").and_then(Value::as_str).unwrap_or_default();
     let details = format!("{introduction}\n\n{}", describe(services, policy, guarded, shown).join("\n"));

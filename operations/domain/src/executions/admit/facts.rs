@@ -35,7 +35,7 @@ pub(crate) async fn standing(services: &Services, basis: &Basis<'_>, execution: 
 /// Adds the facts for which people are asked. Fails with [`DomainError::Invalid`] if the record of an approval is gone.
 pub(crate) async fn add_approvals(services: &Services, execution: &Execution, facts: &mut Facts) -> Result<()> {
     if execution.status.is_unclaimed() && execution.awaited_approvals.is_empty() && !kinds::is_guard(execution) {
-        facts.approval_policy = approval_policy::find(services, &execution.action).await?;
+        facts.approval_policy = approval_policy::guarding(services, execution).await?;
         if !execution.consents().is_empty() {
             facts.drift = Box::pin(changes::since_consents(services, execution)).await?;
         }

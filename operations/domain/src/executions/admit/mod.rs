@@ -126,7 +126,7 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
         if admitted.failure.is_none() {
             // The steps above have refused what may not run, with StackStorm's messages.
             let facts = Facts {
-                approval_policy: approval_policy::find(services, &admitted.execution.action).await?,
+                approval_policy: approval_policy::guarding(services, &admitted.execution).await?,
                 ..Facts::default()
             };
             if let Verdict::Ask(Question::Policy(policy)) =
@@ -159,6 +159,9 @@ pub fn require_support(services: &Services, action: &model::Action) -> Result<()
 pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
     match policy.policy_type.as_str() {
         _ if policy.has_pattern() => services.require(Feature::SHARED_WINDOWS),
+        approval_policy::POLICY if policy.parameters.contains_key(approval_policy::EXEMPT_SCHEDULES) => {
+            services.require(Feature::EXEMPT_SCHEDULES)
+        }
         approval_policy::POLICY if policy.parameters.contains_key(REMIND) => services.require(Feature::REMINDERS),
         approval_policy::POLICY | window::POLICY => services.require(Feature::START_POLICIES),
         _ => Ok(()),
