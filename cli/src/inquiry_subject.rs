@@ -29,8 +29,10 @@ pub async fn explain(context: &Context, inquiry: &Value) {
         lines = vec![format!("Question: {}", lines.join("\n").replace('\n', "\n    "))];
     }
     let mut subject_id = inquiry["subject"].clone();
-    if let Some(asking) = execution(context, &inquiry["id"]).await {
-        lines.extend(asking["context"]["user"].as_str().map(|user| format!("Requested by: {user}")));
+    let asking = execution(context, &inquiry["id"]).await;
+    let requester = inquiry["requested_by"].as_str().or_else(|| asking.as_ref()?["context"]["user"].as_str());
+    lines.extend(requester.map(|user| format!("Requested by: {user}")));
+    if let Some(asking) = asking {
         let parent = asking.get("parent").unwrap_or(&asking["context"]["parent"]["execution_id"]);
         if let Some(subject) = execution(context, parent).await {
             lines.extend(describe(context, &subject).await);

@@ -47,6 +47,9 @@ pub struct Inquiry {
     /// For an approval: the execution that it is about. Those who may decide can download its files until the decision.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<Id>,
+    /// For an approval: the person who asked, or else the user whom the work runs as.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requested_by: Option<String>,
 }
 
 /// The subject of an approval, and the decision once there is one. The execution's result has the same members.

@@ -259,7 +259,7 @@ async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry
         responded_by: execution.context.resumed_by.get().cloned(),
         asked_at: execution.start_timestamp,
         expires_at: execution.expires_at.or_else(|| asked.expires_at(execution.start_timestamp)),
-        asked_by: execution.user().map(str::to_owned),
+        asked_by: asked.requested_by.as_deref().or(execution.user()).map(str::to_owned),
         workflow: parent.map(|parent| InquiringWorkflow { id: parent.id, action: parent.doc.action, task }),
         ancestors,
         may_answer: has_permission

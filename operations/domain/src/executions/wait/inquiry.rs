@@ -43,6 +43,7 @@ pub struct Inquiry {
     given_ttl: Option<Number>,
     pub approval: Option<Approval>,
     subject: Option<Id>,
+    pub requested_by: Option<String>,
 }
 
 impl Inquiry {
@@ -56,12 +57,13 @@ impl Inquiry {
             given_ttl: result.get("ttl").and_then(Value::as_number).cloned(),
             approval: None,
             subject: None,
+            requested_by: None,
         }
     }
 
     pub fn into_api(self, id: Id) -> api::inquiries::Inquiry {
-        let Self { schema, route, roles, users, given_ttl, approval, subject, .. } = self;
-        api::inquiries::Inquiry { id, route, ttl: given_ttl, users, roles, schema, approval, subject }
+        let Self { schema, route, roles, users, given_ttl, approval, subject, requested_by, .. } = self;
+        api::inquiries::Inquiry { id, route, ttl: given_ttl, users, roles, schema, approval, subject, requested_by }
     }
 
     /// Returns the time from which the garbage collector may end an inquiry without a deadline: when more whole minutes
@@ -87,7 +89,7 @@ pub async fn read(services: &Services, execution: &Execution) -> Result<Inquiry>
     Ok(Inquiry {
         schema: approval::response_schema(&approval),
         approval: Some(approval),
-        subject: execution.parent,
+        subject: execution.parent, requested_by: approval::requesters(execution).min_by_key(|user| !matches!(model::Principal::parse(user), person @ model::Principal::User(_) if person != services.system_user())).map(str::to_owned),
         ..inquiry
     })
 }
