@@ -195,8 +195,13 @@ async fn configure(context: &Context) -> Result<()> {
         },
         None => ask_for_config(&schema)?,
     };
-    let saved = context.client.document(UpdateConfig { pack: name.to_owned() }.body(&values)).await;
-    context.show(&saved.map_err(Error::into_operation)?, &[], false);
+    let saved = context
+        .client
+        .send(UpdateConfig { pack: name.to_owned() }.body(&values))
+        .await
+        .map_err(Error::into_operation)?;
+    context.show(&saved.document(), &[], false);
+    saved.warnings().iter().for_each(|warning| print_warning(warning));
     Ok(())
 }
 

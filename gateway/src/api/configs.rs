@@ -76,7 +76,11 @@ impl Handler for UpdateConfig {
                 ApiError { fault: Masker::new(&hidden).mask_text(&error.fault), ..error }
             },
         )?;
-        let mut warnings = Vec::new();
+        let mut warnings =
+            Vec::from_iter(values.keys().filter(|name| !schema.attributes.contains_key(*name)).filter_map(|name| {
+                let meant = model::suggest::closest(name, schema.attributes.keys())?;
+                Some(format!("The pack {pack} has no setting \"{name}\". Did you mean \"{meant}\"?"))
+            }));
         if encrypt || stored.as_ref().is_some_and(|old| old.values.values().any(encrypted_settings::occurs_in)) {
             warnings.extend(encrypt_secrets(&ctx, &schema, &mut values).await?);
         }
