@@ -63,6 +63,7 @@ async fn run(context: &Context) -> Result<()> {
         None if written.is_empty() => print_line(&format!("{} already has all edited files.", root.display())),
         None => written.iter().for_each(|file| print_line(&format!("{:<7}  {}", file.change.as_str(), file.path))),
     }
+    exported.omitted.iter().for_each(|line| crate::terminal::print_warning(line));
     if count > written.len() {
         let text = "Other files differ, but weren't edited since the installation. To write them too, use --all.";
         plan::print(context, &[text.to_owned()]);

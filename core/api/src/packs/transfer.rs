@@ -60,6 +60,9 @@ pub struct ExportedPack {
     pub files: Vec<TransferredFile>,
     /// Edits since the installation; null if the pack has no revisions.
     pub drift: Option<Vec<ChangedFile>>,
+    /// Sentences about the parts of the installed pack that the files don't contain.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub omitted: Vec<String>,
 }
 
 /// Returns `true` for the files of git and for compiled Python, which are neither transferred nor compared.

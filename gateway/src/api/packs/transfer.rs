@@ -3,7 +3,7 @@
 use api::packs::{ExportPack, ExportedPack, TransferredFile, UploadPack, UploadedPack, is_generated_file};
 use auth::Permission;
 use base64::prelude::{BASE64_STANDARD, Engine};
-use content::install::planning::{drift, plan};
+use content::install::planning::{drift, omissions, plan};
 use content::install::source::uploads;
 use content::revisions::bundle::{Entry, Tree};
 use model::Pack;
@@ -65,7 +65,15 @@ impl Handler for ExportPack {
         let size: usize = exported(&Tree::parse(&bundle)?).map(|(_, content, _)| content.len()).sum();
         budget::wait::try_charge(3 * size).await.map_err(body::over)?;
         let files = tokio::task::spawn_blocking(move || to_files(&bundle)).await.map_err(ApiError::internal)??;
-        Response::json(&ExportedPack { pack, files, drift })
+        let mut omitted = Vec::new();
+        if wanted.is_none()
+            && let Ok(Some(path)) = super::files::directory(&ctx, &pack).await
+        {
+            let listed = Box::pin(omissions::list(services, content::PackDir { name: pack.clone(), path })).await;
+            omitted = listed
+                .unwrap_or_else(|error| vec![format!("The files can't be compared with the installed pack: {error}")]);
+        }
+        Response::json(&ExportedPack { pack, files, drift, omitted })
     }
 }
 

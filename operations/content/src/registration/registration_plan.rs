@@ -68,7 +68,7 @@ pub async fn plan_all(runs: &[PackRegistration<'_>], options: &RegisterOptions) 
 }
 
 impl RegistrationPlan {
-    async fn read(run: &PackRegistration<'_>) -> Result<Self> {
+    pub(crate) async fn read(run: &PackRegistration<'_>) -> Result<Self> {
         let mut plan = Self { pack: run.name().to_owned(), ..Self::default() };
         for kind in Kind::IN_PACKS {
             for file in run.files.resources.get(&kind).into_iter().flatten() {
@@ -89,6 +89,29 @@ impl RegistrationPlan {
         let stored = PackResource::stored(run.services, run.name(), run.only.map(|_| plan.names())).await?;
         plan.stored = stored.into_iter().map(|resource| (resource.key(), resource)).collect();
         Ok(plan)
+    }
+
+    /// Describes the stored resources that the files don't define, or define differently.
+    pub(crate) fn omissions(&self) -> Vec<String> {
+        let lines = self.stored.iter().filter_map(|(key, stored)| {
+            let name = format!("The {} {}", stored.kind().as_str(), stored.reference());
+            match self.defined.get(key) {
+                None => Some(format!("{name} isn't exported, because no file defines it.")),
+                Some(defined)
+                    if defined.definition() != stored.definition() || defined.is_enabled() != stored.is_enabled() =>
+                {
+                    Some(format!(
+                        "{name} has changes that aren't exported, because {} doesn't have them.",
+                        defined.file()
+                    ))
+                }
+                Some(defined) => {
+                    model::has_text(&serde_json::json!(defined.definition()), &|text| expr::may_read(text, "st2kv"))
+                        .then(|| format!("{name} reads keys of the datastore, which aren't exported."))
+                }
+            }
+        });
+        lines.collect()
     }
 
     fn names(&self) -> Vec<Key> {
