@@ -43,6 +43,8 @@ pub struct Schedule {
     pub times: ScheduleTimes,
     #[serde(flatten)]
     pub health: ScheduleHealth,
+    /// `true` if no route reports its failures.
+    pub alerts_nobody: Option<bool>,
     pub may_run: bool,
     pub may_mute: bool,
     pub may_edit: bool,

@@ -32,8 +32,9 @@ impl Handler for ListSchedules {
         let found = jobs::find(services, &conditions).await?;
         let brakes = Brakes::read(&*services.store).await?;
         let teams = services.rbac.teams().await?;
+        let routes = services.catalog.routes().await?;
         // There may be thousands of schedules to compute, which would hold up other requests.
-        let answer = move || Response::json(&show_all(&ctx, found, &brakes, &teams));
+        let answer = move || Response::json(&show_all(&ctx, found, &brakes, &teams, &routes));
         tokio::task::spawn_blocking(answer).await.map_err(ApiError::internal)?
     }
 }
@@ -54,7 +55,13 @@ impl Handler for RunSchedule {
     }
 }
 
-fn show_all(ctx: &RequestContext, found: Vec<Job>, brakes: &Brakes, teams: &Teams) -> Vec<Schedule> {
+fn show_all(
+    ctx: &RequestContext,
+    found: Vec<Job>,
+    brakes: &Brakes,
+    teams: &Teams,
+    routes: &[std::sync::Arc<model::Route>],
+) -> Vec<Schedule> {
     let now = ctx.services().now();
     // Many jobs share a timer.
     let mut known_times = HashMap::new();
@@ -63,7 +70,8 @@ fn show_all(ctx: &RequestContext, found: Vec<Job>, brakes: &Brakes, teams: &Team
         let from = jobs::active_from(&job.rule, brakes, now);
         let times = known_times.entry((job.timer.id, from)).or_insert_with(|| jobs::times_of(&job.timer, from, now));
         let brake = brakes.find(&job.rule, "", now);
-        shown.push(show(ctx, job, times.clone(), brake.as_ref(), teams));
+        let alerts_nobody = Some(!domain::routes::reports_failures(routes, teams, &job.rule));
+        shown.push(Schedule { alerts_nobody, ..show(ctx, job, times.clone(), brake.as_ref(), teams) });
     }
     shown.sort_by(|one, other| (one.health.state, &one.reference).cmp(&(other.health.state, &other.reference)));
     shown
@@ -84,6 +92,7 @@ fn show(ctx: &RequestContext, job: Job, times: ScheduleTimes, brake: Option<&Bra
     let may = |permission| require_on(&ctx.identity, permission, &target).is_ok();
     let may_mute = may(Permission::RuleMute);
     Schedule {
+        alerts_nobody: None,
         may_run: may_mute && require_action(ctx, &rule).is_ok(),
         may_mute,
         may_edit: may(Permission::RuleModify),

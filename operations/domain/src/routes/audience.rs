@@ -129,3 +129,10 @@ pub(crate) async fn jobs_of_run(services: &Services, run: &Execution) -> Result<
 pub(crate) async fn is_watched(services: &Services, execution: &Execution) -> Result<bool> {
     Ok(super::approvals::has_asked(execution) || !jobs_of_run(services, execution).await?.is_empty())
 }
+
+/// Returns `true` if one of the routes reports the failures of a rule's runs.
+pub fn reports_failures(routes: &[Arc<Route>], teams: &Teams, rule: &model::Rule) -> bool {
+    let mut subject = Subject::from_rule(teams, &rule.reference, &rule.action.reference);
+    subject.teams.extend(teams.of_ref(subject.action).map(|team| team.name.as_str()));
+    subject.jobs(routes, teams).iter().any(|job| job.route.reports(RouteEvent::Failed))
+}

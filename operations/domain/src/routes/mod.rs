@@ -12,6 +12,7 @@ pub(crate) mod redundancy;
 mod sending;
 
 pub(crate) use audience::is_watched;
+pub use audience::reports_failures;
 pub use destination::{ResolvedRoute, resolve};
 pub use incidents::end_calm_incidents;
 pub(crate) use incidents::on_completed;
