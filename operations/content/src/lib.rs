@@ -4,10 +4,11 @@
 //!
 //! 1. Files: [`pack_dir`] finds packs, and [`revisions`] keeps the installed ones on this node's disk.
 //! 2. Checks: [`checks`] converts untrusted objects to resources, [`lint`] finds the mistakes in a pack, and
-//!    [`file_schemas`] describes its files for editors. [`script_actions`] writes the files of a script's action.
+//!    [`file_schemas`] describes its files for editors.
 //! 3. [`registration`] makes the resources in the store match the files.
 //! 4. [`install`] changes the files on every node.
 //! 5. [`apply`] brings packs, their settings and roles to the state that a manifest describes.
+//!    [`script_actions`] writes the files of a script's action.
 //!
 //! The changes are made by functions of `domain`. The gateway and the node call this crate.
 

@@ -11,9 +11,9 @@ const LAYERS: &[&[&str]] = &[
     &["revisions"],
     &["checks"],
     &["file_schemas", "lint", "mentions", "secret_names"],
-    &["registration", "script_actions"],
+    &["registration"],
     &["install", "upgrade_review"],
-    &["apply"],
+    &["apply", "script_actions"],
     &["lib"],
 ];
 

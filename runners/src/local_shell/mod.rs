@@ -1,13 +1,16 @@
 //! `local-shell-cmd` and `local-shell-script`: run command lines, and scripts of packs, on this node.
 
+mod packages;
 mod shebang;
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use async_trait::async_trait;
+use content::install::python::script_packages;
 use serde_json::Value;
 
+use self::packages::Packages;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::args::quote;
 use crate::shell::execute::{execute, script_arguments, text};
@@ -37,10 +40,23 @@ impl Runner for LocalShell {
         let directory = run.content_directory(&pack_directory).await?;
         let file = run.entry_file(&directory)?;
         make_executable(&file).await;
-        let interpreter = shebang::interpreter(run, &pack_directory, &file).await?;
+        let first_line = shebang::first_line(&file).await.unwrap_or_default();
+        let packages = match script_packages::takes_any_python(&first_line) {
+            true => Some(Box::pin(Packages::install(run, &file)).await?),
+            false => None,
+        };
+        let interpreter = match &packages {
+            Some(Packages::Stopped(reason)) => return Ok(AttemptOutcome::new(reason.status(), serde_json::json!({}))),
+            Some(Packages::Installed(python)) => format!("{} ", quote(&python.to_string_lossy())),
+            _ => shebang::interpreter(run, &pack_directory, &first_line).await?,
+        };
         let command = format!("{interpreter}{}{}", quote(&file.to_string_lossy()), script_arguments(run));
         let debug = run.parameters.runner.get("debug") == Some(&Value::Bool(true));
-        execute(run, &command, debug).await
+        let mut outcome = execute(run, &command, debug).await?;
+        if let Some(packages) = packages {
+            packages.explain(&mut outcome);
+        }
+        Ok(outcome)
     }
 }
 

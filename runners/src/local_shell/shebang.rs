@@ -18,9 +18,8 @@ const LONGEST: u64 = 256;
 /// Returns what precedes the script in the command line: variables and the interpreter; empty for most scripts.
 ///
 /// The variables are set in the command line because sudo preserves neither `PYTHONPATH` nor `PATH`.
-pub async fn interpreter(run: &Attempt<'_>, pack_directory: &Path, file: &Path) -> Result<String, AttemptError> {
-    let Some(line) = first_line(file).await else { return Ok(String::new()) };
-    let Some((named, option)) = stackstorms_python(&line) else { return Ok(String::new()) };
+pub async fn interpreter(run: &Attempt<'_>, pack_directory: &Path, line: &str) -> Result<String, AttemptError> {
+    let Some((named, option)) = stackstorms_python(line) else { return Ok(String::new()) };
     if tokio::fs::try_exists(named).await.unwrap_or(false) {
         return Ok(String::new());
     }
@@ -47,7 +46,7 @@ pub async fn interpreter(run: &Attempt<'_>, pack_directory: &Path, file: &Path) 
     Ok(command)
 }
 
-async fn first_line(file: &Path) -> Option<String> {
+pub async fn first_line(file: &Path) -> Option<String> {
     let file = tokio::fs::File::open(file).await.ok()?;
     let mut line = Vec::new();
     BufReader::new(file.take(LONGEST)).read_until(b'\n', &mut line).await.ok()?;

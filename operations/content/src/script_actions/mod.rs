@@ -20,6 +20,7 @@ pub use self::runner::DEFAULT_TIMEOUT;
 pub use self::script::MAX_SCRIPT_BYTES;
 use self::script::Script;
 pub use self::settings::{SCHEMA_FILE, declare_settings, used_settings};
+use crate::install::python::script_packages;
 use crate::lint::python_syntax_error;
 use crate::pack_dir::is_pack_ref;
 
@@ -59,6 +60,7 @@ pub fn generate(action: &ScriptAction, runner_types: &[&str]) -> Result<ActionFi
     let mut problems = Problems::default();
     let script = Script::new(&action.script, action.language, &mut problems);
     check_names(action, &mut problems);
+    check_packages(action, &script, &mut problems);
     let runner = runner::parameter_schemas(action, runner_types);
     let parameters = parameters::schemas(&action.parameters, &runner, &script, &mut problems);
     let fixed = runner::fixed_values(action, &runner, &script, &mut problems);
@@ -84,6 +86,21 @@ pub fn generate(action: &ScriptAction, runner_types: &[&str]) -> Result<ActionFi
         warnings: problems.warnings,
         language: script.language,
     })
+}
+
+fn check_packages(action: &ScriptAction, script: &Script, problems: &mut Problems) {
+    match script_packages::read(&script.text) {
+        Err(reason) => problems.warn("script", reason),
+        Ok(packages) if packages.is_empty() || script.language != Some(ScriptLanguage::Python) => {}
+        Ok(_) if action.remote.is_some() => {
+            problems.warn("script", "Squall doesn't install packages on remote hosts.".to_owned())
+        }
+        Ok(_) if script_packages::takes_any_python(&script.text) => {}
+        Ok(_) => problems.warn(
+            "script",
+            "To have its packages installed, change the first line to #!/usr/bin/env python3.".to_owned(),
+        ),
+    }
 }
 
 fn check_names(action: &ScriptAction, problems: &mut Problems) {

@@ -56,6 +56,14 @@ const OLDER_PYTHON: &str = "python3.9";
 
 /// Explains why the requirements couldn't be installed.
 pub fn requirements(build: &Build<'_>, output: &str) -> InstallError {
+    if let Subject::Script(_) = build.wanted.subject {
+        let package = failed_package(output).unwrap_or("the script's packages");
+        return logged(
+            build,
+            output,
+            format!("Can't install {package} with Python {}: {}", build.version, reason(output)),
+        );
+    }
     let Subject::Pack { pack, requester } = build.wanted.subject else { return base_packages(build, output) };
     let (package, version) = (failed_package(output), build.version);
     let what = package.map_or_else(|| "its requirements".to_owned(), |name| format!("{name} from its requirements"));
@@ -111,7 +119,7 @@ pub fn unusable_interpreter(
 
 fn prefix(wanted: &Requirements<'_>) -> String {
     match wanted.subject {
-        Subject::BasePackages => String::new(),
+        Subject::BasePackages | Subject::Script(_) => String::new(),
         Subject::Pack { pack, .. } => format!("Pack \"{pack}\": "),
     }
 }

@@ -31,7 +31,12 @@ pub(crate) const SETUPTOOLS_REQUIREMENT: &str = "setuptools<81";
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Subject<'a> {
     BasePackages,
-    Pack { pack: &'a str, requester: Requester<'a> },
+    Pack {
+        pack: &'a str,
+        requester: Requester<'a>,
+    },
+    /// The script of the action with this ref.
+    Script(&'a str),
 }
 
 impl<'a> Subject<'a> {
@@ -39,6 +44,7 @@ impl<'a> Subject<'a> {
         match self {
             Self::BasePackages => base_packages::NAME,
             Self::Pack { pack, .. } => pack,
+            Self::Script(action) => action,
         }
     }
 }

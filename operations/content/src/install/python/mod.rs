@@ -7,5 +7,6 @@ pub(crate) mod builder;
 pub mod import_check;
 pub(crate) mod requirement_filter;
 pub mod requirements;
+pub mod script_packages;
 pub(crate) mod uv;
 pub mod virtualenv;

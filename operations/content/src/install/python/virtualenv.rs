@@ -20,9 +20,8 @@ use super::builder::{Build, Requirements, SETUPTOOLS_REQUIREMENT, Subject, comma
 use super::requirement_filter::package_of;
 use super::{build_failure, requirements};
 use crate::error::{InstallError, Result, blocking};
-use crate::install::InstallContext;
-use crate::install::packs_root;
-use crate::revisions::managed_link::{ManagedLink, mark_used};
+use crate::install::{InstallContext, packs_root};
+use crate::revisions::managed_link::{ManagedLink, entries, mark_used};
 use crate::revisions::pack_path::{ENVIRONMENTS, virtualenv_link};
 use crate::system_user::SystemUser;
 
@@ -177,7 +176,9 @@ pub(crate) async fn make(
     );
     let name = environments.join(hash.to_string());
     if !anew && is_complete(&name).await {
-        context.progress.report(format!("the virtualenv of {} already exists", wanted.subject.name()));
+        if !matches!(wanted.subject, Subject::Script(_)) {
+            context.progress.report(format!("the virtualenv of {} already exists", wanted.subject.name()));
+        }
         // It may have been unused for long, and is about to be used.
         blocking(move || {
             mark_used(&name);
@@ -241,10 +242,21 @@ pub async fn activate(base_path: &Path, pack: &str, environment: Option<Id>) -> 
     .await
 }
 
-/// Removes the pack's link. The virtualenv is kept for what still runs in it; a local one is moved away.
+/// Removes the links of a pack and its scripts. The virtualenv is kept for what still runs in it; a local one is moved away.
 pub async fn remove(base_path: &Path, pack: &str) -> Result<()> {
-    let link = virtualenv_link(base_path, pack);
-    blocking(move || link.switch(None).map_err(InstallError::disk("can't remove the virtualenv"))).await
+    let (base_path, pack) = (base_path.to_owned(), pack.to_owned());
+    blocking(move || {
+        let names = entries(&base_path.join("virtualenvs"))
+            .into_iter()
+            .filter_map(|entry| entry.file_name().into_string().ok());
+        let prefix = super::script_packages::link_prefix(&pack);
+        names
+            .filter(|name| name.starts_with(&prefix))
+            .chain([pack])
+            .try_for_each(|name| virtualenv_link(&base_path, &name).switch(None))
+            .map_err(InstallError::disk("can't remove the virtualenv"))
+    })
+    .await
 }
 
 /// Returns the version and the path of an interpreter, on which its virtualenvs depend.
