@@ -3,6 +3,7 @@
 mod answers;
 mod defaults;
 mod every_parameter;
+mod exempt_schedules;
 mod failed_hosts;
 mod steps;
 mod tokens;
