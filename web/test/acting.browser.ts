@@ -316,7 +316,7 @@ it("counts an inquiry as soon as it is asked", async () => {
     page.addInitScript("window.setInterval = () => 0"),
   );
   await page.getByText("Healthy").waitFor();
-  const link = page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: /^Inquiries/ });
+  const link = page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: /^Approvals/ });
   const count = async (): Promise<number> => Number((await link.textContent())?.replace(/\D/g, ""));
   const path = "/inquiries?view=row&limit=100";
   const waiting = await call<{ may_answer: boolean }[]>(api, "GET", path);

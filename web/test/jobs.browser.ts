@@ -170,7 +170,7 @@ it("7: answer a question", async () => {
   const second = await ask("Who found it?");
   await within(3, "/executions", async (user, page) => {
     await user.click(
-      page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: /^Inquiries\s*\d+$/ }),
+      page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: /^Approvals\s*\d+$/ }),
     );
     const question = page.getByRole("article").filter({ hasText: "Who found it?" });
     await user.write(question.getByRole("textbox", { name: "why" }), "Because");

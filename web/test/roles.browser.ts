@@ -71,7 +71,7 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
 
   const seenByAll = ["Overview", "Executions", "Datastore", "Cluster"];
   const seenByObservers = [
-    "Inquiries",
+    "Approvals",
     "Schedules",
     "Rules",
     "Events",

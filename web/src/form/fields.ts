@@ -276,3 +276,9 @@ export function withKeptSecrets(fields: Field[], kept: ReadonlySet<string>): Fie
     return { ...field, schema: { ...field.schema, required: false, description } };
   });
 }
+
+/** Labels Squall's own settings in words: `catch_up` becomes "Catch up". */
+export function withLabel(field: Field): Field {
+  const words = field.name.replaceAll("_", " ").replace(/\b(url|ttl)\b|^./g, part => part.toUpperCase());
+  return { ...field, schema: { ...field.schema, title: field.schema.title ?? words } };
+}

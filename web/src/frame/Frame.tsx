@@ -1,11 +1,11 @@
 import { Link, useLocation, useMatches } from "@tanstack/react-router";
-import { type ReactNode, useRef, useState } from "react";
+import { Fragment, type ReactNode, useRef, useState } from "react";
 import { useInquiries } from "../inquiries/useInquiries.ts";
 import { useLiveLists } from "../live/lists.ts";
 import { useIsRunbookUser } from "../permissions.ts";
 import { usePreferenceSync } from "../settings/useSettings.ts";
 import { Icon } from "../ui/Icon.tsx";
-import { isBasic, useEntries } from "./entries.ts";
+import { grouped, isBasic, useEntries } from "./entries.ts";
 import { Health } from "./Health.tsx";
 import { helpPage } from "./help.ts";
 import { Logo } from "./Logo.tsx";
@@ -21,7 +21,7 @@ import "./palette.css";
 /** What stands around every page: navigation, the state of the connection, the user's menu. */
 export function Frame({ children }: { children: ReactNode }): ReactNode {
   const main = useRef<HTMLElement>(null);
-  const pages = useRef<HTMLUListElement>(null);
+  const pages = useRef<HTMLDivElement>(null);
   const closePages = (): void => {
     if (pages.current?.matches(":popover-open")) pages.current.hidePopover();
   };
@@ -53,30 +53,39 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
         <button type="button" className="pages-button" popoverTarget="pages">
           <Icon name="menu" /> Menu <Count value={asked} />
         </button>
-        <ul id="pages" popover="auto" ref={pages}>
-          {shown.map(entry => (
-            <li key={entry.to} data-starts-group={entry.startsGroup}>
-              <Link
-                to={entry.to}
-                activeProps={{ "aria-current": "page" }}
-                aria-current={entry.holds && path.startsWith(entry.holds) ? "page" : undefined}
-                onClick={closePages}
-              >
-                <Icon name={entry.icon} />
-                <span>{entry.name}</span>
-                {entry.to === "/inquiries" && <Count value={asked} />}
-              </Link>
-            </li>
+        <div id="pages" popover="auto" ref={pages}>
+          {grouped(shown).map(([title, entries]) => (
+            <Fragment key={title}>
+              <p className="group-title">{title}</p>
+              <ul>
+                {entries.map(entry => (
+                  <li key={entry.to}>
+                    <Link
+                      to={entry.to}
+                      activeProps={{ "aria-current": "page" }}
+                      aria-current={entry.holds && path.startsWith(entry.holds) ? "page" : undefined}
+                      onClick={closePages}
+                    >
+                      <Icon name={entry.icon} />
+                      <span>{entry.name}</span>
+                      {entry.to === "/inquiries" && <Count value={asked} />}
+                    </Link>
+                  </li>
+                ))}
+              </ul>
+            </Fragment>
           ))}
           {isFolded && (
-            <li>
-              <button type="button" className="button quiet more-pages" onClick={() => setExpanded(true)}>
-                <Icon name="down" />
-                <span>More</span>
-              </button>
-            </li>
+            <ul>
+              <li>
+                <button type="button" className="button quiet more-pages" onClick={() => setExpanded(true)}>
+                  <Icon name="down" />
+                  <span>More</span>
+                </button>
+              </li>
+            </ul>
           )}
-        </ul>
+        </div>
         <div className="bar-end">
           <a
             className="manual-link"

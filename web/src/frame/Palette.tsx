@@ -8,6 +8,7 @@ import { findRules } from "../rules/find.ts";
 import { rulesQuery } from "../rules/queries.ts";
 import { Dialog } from "../ui/Dialog.tsx";
 import { Icon, type IconName } from "../ui/Icon.tsx";
+import { hasWords } from "../ui/words.ts";
 import { useEntries } from "./entries.ts";
 
 interface Target {
@@ -116,9 +117,17 @@ function useTargets(text: string): Target[] {
   const has = (page: string): boolean => entries.some(entry => entry.to === page);
   const { data: actions = [], isLoading } = useQuery({ ...actionsQuery, enabled: has("/actions") });
   const rules = useQuery({ ...rulesQuery, enabled: has("/rules") }).data ?? [];
-  const pages = entries.map(
-    ({ to, icon, name }): Target => ({ key: to, icon, name, about: "Page", go: () => void navigate({ to }) }),
-  );
+  const pages = entries
+    .filter(({ name, words }) => hasWords(text, [name, words]))
+    .map(
+      ({ to, icon, name }): Target => ({
+        key: to,
+        icon,
+        name,
+        about: "Page",
+        go: () => void navigate({ to }),
+      }),
+    );
   if (/^[0-9a-f]{24}$/.test(text)) {
     const go = (): void => void navigate({ to: "/executions/$id", params: { id: text } });
     return [{ key: text, icon: "executions", name: text, about: "Execution", go }];
@@ -158,7 +167,7 @@ function useTargets(text: string): Target[] {
       about: "Pack",
       go: () => void navigate({ to: "/packs/$ref", params: { ref } }),
     })),
-    ...pages.filter(page => isMeant(page.name)),
+    ...pages,
     // Enter means the first target, which may be an action that isn't read yet.
     ...(text === "" || isLoading || !has("/executions") ? [] : [executionsWith]),
   ];

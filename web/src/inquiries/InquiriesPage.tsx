@@ -18,12 +18,12 @@ export function InquiriesPage(): ReactNode {
   if (fresh.length > 0) setShown([...shown, ...fresh]);
   return (
     <div className="inquiries">
-      <h1>Inquiries</h1>
+      <h1>Approvals</h1>
       {inquiries.isPending && <Skeleton />}
       <ListLimit list={inquiries.data} name="inquiries" limit={MAX_INQUIRIES} />
       {inquiries.error && <Failure error={inquiries.error} retry={inquiries.refetch} />}
       {inquiries.data && shown.length === 0 && (
-        <Notice title="No pending inquiries">
+        <Notice title="No pending approvals">
           <p>Requests for approval or input from workflows appear here.</p>
         </Notice>
       )}

@@ -2,6 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { useFavourites } from "../actions/favourites.ts";
 import type { RunnableAction } from "../api/generated.ts";
+import { BUNDLED_PACKS, SYSTEM_PACKS } from "../packs/state.ts";
 import { SearchField } from "../ui/SearchField.tsx";
 import { hasWords } from "../ui/words.ts";
 
@@ -12,13 +13,13 @@ export function Runbooks({ actions }: { actions: RunnableAction[] }): ReactNode 
   const favourites = useFavourites();
   const [text, setText] = useState("");
   const [isExpanded, setExpanded] = useState(false);
-  // Every team may run some actions of `core`, but these are building blocks of workflows.
+  // The actions that come with Squall are building blocks of workflows.
   const rankOf = ({ ref, title, pack }: RunnableAction): number =>
-    favourites.includes(ref) ? 0 : title ? 1 : pack === "core" ? 3 : 2;
+    favourites.includes(ref) ? 0 : SYSTEM_PACKS.has(pack) ? 4 : title ? 1 : BUNDLED_PACKS.has(pack) ? 3 : 2;
   const found = actions
     .filter(({ ref, title, description }) => hasWords(text, [ref, title, description]))
     .sort((a, b) => rankOf(a) - rankOf(b));
-  const lastRank = found.some(action => action.title) ? 1 : 2;
+  const lastRank = found.some(action => rankOf(action) === 1) ? 1 : 2;
   const featured = text === "" ? found.filter(action => rankOf(action) <= lastRank) : [];
   const shown = isExpanded ? found : (featured.length > 0 ? featured : found).slice(0, SHOWN_ACTIONS);
   return (

@@ -13,7 +13,7 @@ import {
 import { ApiError } from "../api/request.ts";
 import { address } from "../api/routes.ts";
 import type { Schemas } from "../api/schemas.ts";
-import { fieldsOf } from "../form/fields.ts";
+import { fieldsOf, withLabel } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { useCan } from "../permissions.ts";
 import { randomName } from "../platform.ts";
@@ -32,6 +32,7 @@ const COMMON: Schemas = {
 /** Fields that can't be changed later. */
 const IDENTITY: Schemas = {
   action_ref: {
+    title: "Applies to",
     type: "string",
     required: true,
     position: 0,
@@ -61,7 +62,7 @@ export function PolicyForm({ type, stored, action, onSaved }: Props): ReactNode 
   const canListActions = useCan("action_list");
   const fields = useMemo(() => {
     const own = { ...(stored ? {} : IDENTITY), ...type.parameters };
-    return fieldsOf({ ...own, ...COMMON }, Object.keys(own));
+    return fieldsOf({ ...own, ...COMMON }, Object.keys(own)).map(withLabel);
   }, [type, stored]);
   // A double click makes it once.
   const [key, setKey] = useState(randomName);

@@ -4,7 +4,7 @@ import { type ReactNode, useMemo } from "react";
 import type { TriggerType } from "../api/events.ts";
 import type { Rule } from "../api/rules.ts";
 import { webhookAddress, webhookUrlOf } from "../api/webhooks.ts";
-import { fieldsOf } from "../form/fields.ts";
+import { fieldsOf, withLabel } from "../form/fields.ts";
 import { ParameterFields } from "../form/ParameterFields.tsx";
 import { clock, date } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
@@ -25,7 +25,7 @@ export function When({ trigger, onChange, nextTimes, children }: Props): ReactNo
   const type = types.find(type => type.ref === trigger.type);
   const fields = useMemo(() => {
     const schemas = type?.parameters_schema.properties ?? {};
-    return fieldsOf(schemas, Object.keys(schemas));
+    return fieldsOf(schemas, Object.keys(schemas)).map(withLabel);
   }, [type]);
   const url = webhookUrlOf(trigger);
   return (

@@ -59,7 +59,7 @@ function Effects({ action }: { action: string }): ReactNode {
   return (
     <>
       <p>
-        Every run waits under Inquiries until someone approves it, whether a person, a schedule or a workflow
+        Every run waits under Approvals until someone approves it, whether a person, a schedule or a workflow
         starts it. To notify approvers, add a{" "}
         <a href="/manual/guides/notifications.html" target="_blank" rel="noreferrer">
           route
