@@ -167,8 +167,8 @@ it("makes a policy for an action", async () => {
   await page.getByRole("button", { name: "Save" }).click();
   await page.waitForURL(/\/policies\/acme\.again$/);
   await page.getByText("Up to 2 retries on failure").waitFor();
-  await page.getByRole("button", { name: "Delete policy" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
+  await page.getByRole("button", { name: "Remove policy" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
   await page.waitForURL(/\/policies$/);
   await context.close();
 });

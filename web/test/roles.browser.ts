@@ -147,7 +147,7 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
     const { context, page } = await enter("olga", "/datastore?key=port");
     await page.getByText("You have read-only access to this key.").waitFor();
     expect(await page.getByRole("button", { name: "Save" }).isDisabled()).toBe(true);
-    expect(await page.getByRole("button", { name: "Delete" }).count()).toBe(0);
+    expect(await page.getByRole("button", { name: /Delete|^Remove$/ }).count()).toBe(0);
     expect(await page.getByRole("link", { name: "New key" }).count()).toBe(0);
     // A custom role may grant single keys, so the name decides.
     const oscar = await enter("oscar", "/datastore?add=yes");

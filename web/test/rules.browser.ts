@@ -231,13 +231,9 @@ action: {ref: core.noop}
   await call(api, "PUT", "/packs/acme/files", { files: { "rules/filed.yaml": file } });
   const { context, page, faults } = await visit(browser, "/rules/acme.filed", signedIn);
   await page.getByRole("textbox", { name: "Value", exact: true }).fill("150");
-  const write = page.getByRole("button", { name: "Update pack file" });
-  expect(await write.isDisabled()).toBe(true);
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByText("Saved.").waitFor();
   await checkAccessibility(page);
-  await write.click();
-  await page.getByText("The pack file is up to date.").waitFor();
   expect(await fileOf(api, "acme", "rules/filed.yaml")).toBe(file.replace("pattern: 100", "pattern: 150"));
   // The page goes on from what the registration of the file has stored.
   await page.getByRole("textbox", { name: "Value", exact: true }).fill("160");

@@ -51,7 +51,7 @@ it("puts a failing job first, and runs, mutes and edits jobs", async () => {
   await page.getByRole("button", { name: "Unmute" }).click();
   await page.getByRole("link", { name: "Show all" }).click();
   await backup.getByRole("link", { name: "Edit" }).click();
-  await page.waitForURL("/rules/jobs.backup");
+  await page.getByRole("dialog").getByRole("button", { name: "Save schedule" }).waitFor();
   expect(faults).toEqual([]);
   await context.close();
 });

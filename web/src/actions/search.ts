@@ -8,11 +8,14 @@ export interface ActionSearch {
   from?: string;
   /** The dialog above the page. */
   open?: SetupStep;
+  /** The schedule that the dialog edits, or `new`. */
+  schedule?: string;
 }
 
-export function parseActionSearch({ from, open }: Record<string, unknown>): ActionSearch {
+export function parseActionSearch({ from, open, schedule }: Record<string, unknown>): ActionSearch {
   return {
     ...(/^[0-9a-f]{24}$/.test(String(from)) && { from: String(from) }),
+    ...(typeof schedule === "string" && { schedule }),
     open: SETUP_STEPS.find(step => step === open),
   };
 }

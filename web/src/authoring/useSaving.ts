@@ -1,7 +1,5 @@
 import { keepPreviousData, queryOptions, useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useRef, useState } from "react";
-import { listRevisions } from "../api/packs.ts";
-import { checkPermissions } from "../api/permissions.ts";
 import { ApiError } from "../api/request.ts";
 import {
   createScript,
@@ -10,6 +8,7 @@ import {
   type ScriptPreview,
   updateScript,
 } from "../api/scriptActions.ts";
+import { storageOf } from "../definitions/storage.ts";
 import { reloadPack } from "../packs/queries.ts";
 import { usePermissions } from "../permissions.ts";
 import { useSettled } from "../ui/useSettled.ts";
@@ -57,7 +56,7 @@ export function useSaving({ draft, isNew, onSaved }: Options) {
       const preview = await client.fetchQuery({ ...previewQuery(action), staleTime: 0 });
       setTried(preview.errors.length > 0);
       if (preview.errors.length > 0) return { outcome: "invalid", preview };
-      if (await isFromGit(action.pack)) return { outcome: "uncommitted", preview };
+      if ((await storageOf(action.pack)) === "git") return { outcome: "uncommitted", preview };
       const { version, warnings } = await (isNew ? createScript(action) : updateScript(action, sent.version));
       onSaved(sent.draft, version);
       client.removeQueries({ queryKey: ["entry point", `${action.pack}.${action.name}`] });
@@ -91,13 +90,6 @@ export function useSaving({ draft, isNew, onSaved }: Options) {
     /** The error, unless it is shown at a field. */
     error: field ? null : saving.error,
   };
-}
-
-async function isFromGit(pack: string): Promise<boolean> {
-  const [canView] = await checkPermissions([{ permission: "pack_view", uid: `pack:${pack}` }]);
-  return (
-    canView === true && (await listRevisions(pack)).some(revision => !revision.replaced_at && revision.commit)
-  );
 }
 
 function fieldOf(error: Error | null): "name" | "pack" | null {

@@ -13,6 +13,7 @@ import {
 import { ApiError } from "../api/request.ts";
 import { address } from "../api/routes.ts";
 import type { Schemas } from "../api/schemas.ts";
+import { destinationOf, keepInPack, placeOf } from "../definitions/storage.ts";
 import { fieldsOf, withLabel } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { useCan } from "../permissions.ts";
@@ -69,13 +70,22 @@ export function PolicyForm({ type, stored, action, onSaved }: Props): ReactNode 
   const saving = useMutation({
     mutationFn: async ({ values, version }: { values: Record<string, unknown>; version: string | null }) => {
       const input = inputOf(type, old, values);
-      if (old) return changePolicy(old.ref, input, version);
+      const destination = await destinationOf(
+        placeOf("policies", { pack: input.pack ?? "default", name: input.name }, old),
+      );
       // The server takes policies for actions that don't exist yet; here it is a slip.
-      const actions = canListActions ? await client.ensureQueryData(actionsQuery) : null;
+      const actions = canListActions && !old ? await client.ensureQueryData(actionsQuery) : null;
       if (actions && !actions.some(action => covers(input, action.ref))) {
         throw new ApiError(400, "Action not found.", null, null, "action_ref");
       }
-      return createPolicy(input, key);
+      const policy = await (old ? changePolicy(old.ref, input, version) : createPolicy(input, key));
+      const { name, description, enabled, resource_ref, policy_type, parameters } = input;
+      await keepInPack(
+        destination,
+        async () => ({ name, description, enabled, resource_ref, policy_type, parameters }),
+        !old,
+      );
+      return policy;
     },
     onSuccess: async policy => {
       await client.invalidateQueries({ queryKey: ["policies"] });

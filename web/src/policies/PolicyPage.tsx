@@ -1,11 +1,10 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { deletePolicy, type Policy } from "../api/policies.ts";
-import { WriteToFile } from "../packs/WriteToFile.tsx";
+import { RemoveDialog } from "../definitions/RemoveDialog.tsx";
 import { uidOf, usePermissions } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
-import { Confirm } from "../ui/Confirm.tsx";
 import { JsonTree } from "../ui/JsonTree.tsx";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
@@ -47,18 +46,7 @@ export function PolicyPage(): ReactNode {
       {policy.policy_type.startsWith("action.concurrency") && <PermitList policy={ref} />}
       <section aria-label="Settings">
         <h2>Settings</h2>
-        {policy.metadata_file && (
-          <WriteToFile
-            pack={policy.pack}
-            file={policy.metadata_file}
-            values={{
-              enabled: policy.enabled,
-              description: policy.description,
-              parameters: policy.parameters,
-            }}
-            isChanged={false}
-          />
-        )}
+
         {types.error && <Failure error={types.error} retry={types.refetch} />}
         {type ? (
           <PolicyForm key={version} type={type} stored={stored.data} onSaved={() => {}} />
@@ -72,32 +60,23 @@ export function PolicyPage(): ReactNode {
 }
 
 function DeleteButton({ policy }: { policy: Policy }): ReactNode {
-  const client = useQueryClient();
   const navigate = route.useNavigate();
   const [isOpen, setOpen] = useState(false);
-  const deleting = useMutation({
-    mutationFn: () => deletePolicy(policy.ref),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["policies"] });
-      await navigate({ to: "/policies", search: {} });
-    },
-  });
+
   return (
     <div>
       <button type="button" className="button danger" onClick={() => setOpen(true)}>
-        Delete policy
+        Remove policy
       </button>
       {isOpen && (
-        <Confirm
-          title={`Delete policy ${policy.ref}?`}
-          action="Delete"
-          isPending={deleting.isPending}
-          error={deleting.error}
-          onConfirm={deleting.mutate}
+        <RemoveDialog
+          title={`Remove policy ${policy.ref}?`}
+          pack={policy.pack}
+          path={policy.metadata_file}
+          deleteFromDatabase={() => deletePolicy(policy.ref)}
+          onRemoved={() => navigate({ to: "/policies", search: {} })}
           onClose={() => setOpen(false)}
-        >
-          <p>Executions of {policy.resource_ref} will no longer be subject to this policy.</p>
-        </Confirm>
+        >{`Executions of ${policy.resource_ref} will no longer be subject to this policy.`}</RemoveDialog>
       )}
     </div>
   );

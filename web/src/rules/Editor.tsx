@@ -1,12 +1,13 @@
-import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useMemo, useRef, useState } from "react";
 import { useNamedAction } from "../actions/queries.ts";
 import { namedParameters } from "../api/raw.ts";
 import { address } from "../api/routes.ts";
 import type { Rule, Version } from "../api/rules.ts";
+import { DestinationNote } from "../definitions/DestinationNote.tsx";
+import { placeOf, useDestination } from "../definitions/storage.ts";
 import { fieldsOf } from "../form/fields.ts";
-import { WriteToFile } from "../packs/WriteToFile.tsx";
 import { useChangeable } from "../permissions.ts";
 import { isOvertaken } from "../ui/Conflict.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
@@ -19,14 +20,14 @@ import { pathsOf, pathsOfSchema, withItemPaths } from "./criteria/paths.ts";
 import { DecisionTable } from "./DecisionTable.tsx";
 import { DeleteButton } from "./DeleteButton.tsx";
 import { DryRun, Outlook } from "./DryRun.tsx";
-import { missingIn, valuesInFile, writtenPart } from "./draft.ts";
+import { missingIn, writtenPart } from "./draft.ts";
 import { ExpectField } from "./ExpectField.tsx";
 import { flowErrorsOf } from "./flow/errors.ts";
 import { FlowFields } from "./flow/FlowFields.tsx";
 import { type Draft, forgetDraft, keepDraft, keptDraft } from "./keptDraft.ts";
 import { isSame } from "./merge.ts";
 import { Names } from "./Names.tsx";
-import { exampleQuery, ruleQuery, triggerTypesQuery, useTrials } from "./queries.ts";
+import { exampleQuery, triggerTypesQuery, useTrials } from "./queries.ts";
 import { Then } from "./Then.tsx";
 import { refusalsOf } from "./trials.ts";
 import { useSaving } from "./useSaving.ts";
@@ -46,7 +47,6 @@ const LIMIT = 50;
 /** A rule as a form in three steps or as YAML, with what it would do. */
 export function Editor({ stored, isText, onText }: Props): ReactNode {
   const { ref } = stored.rule;
-  const client = useQueryClient();
   const [draft, setDraft] = useState(() => startingDraft(stored));
   // Fields that keep their own text begin anew when something else than themselves has changed the rule.
   const [epoch, setEpoch] = useState(0);
@@ -58,7 +58,8 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
   const { trials, isBehind } = useTrials(isAllowed === false ? base.rule : rule, limit, isAllowed);
   const paths = usePaths(rule);
   const action = useNamedAction(rule.action.ref);
-  const saving = useSaving((sent, version) => {
+  const destination = useDestination(placeOf("rules", rule, ref ? base.rule : undefined));
+  const saving = useSaving(destination, (sent, version) => {
     // What was typed while the rule was on its way stays.
     setDraft(now => ({ rule: now.rule === sent ? version.rule : now.rule, base: version }));
     // The fields of secrets are empty again, as the server has them now.
@@ -80,11 +81,6 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
     setEpoch(epoch + 1);
     saving.reset();
   };
-  /** Goes on from the version that is stored now. What was typed meanwhile stays. */
-  const rebase = async (): Promise<void> => {
-    const version = await client.fetchQuery({ ...ruleQuery(ref ?? ""), staleTime: 0 });
-    setDraft(now => ({ rule: now.rule === rule ? version.rule : now.rule, base: version }));
-  };
   const isChanged = !isSame(writtenPart(rule), writtenPart(base.rule));
   const hasConflict = isOvertaken(saving.error);
   // The form shows errors of flow control at their fields, until the rule is changed.
@@ -97,7 +93,12 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
     missingIn(rule) ??
     (flowErrors && `Fix the error under “${flowErrors.expect ? "When" : "Flow control"}”.`);
   const refusals = useMemo(() => refusalsOf(trials.data?.trials ?? []), [trials.data]);
-  const canSave = !saving.isPending && missing === null && isAllowed === true && (isChanged || !ref);
+  const canSave =
+    Boolean(destination.storage ?? destination.error) &&
+    !saving.isPending &&
+    missing === null &&
+    isAllowed === true &&
+    (isChanged || !ref);
   // The second click of a double click would send a version that is old by then.
   const isSending = useRef(false);
   const save = (): void => {
@@ -174,15 +175,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
         {isAllowed && isChanged && !missing && rule.enabled && <Outlook trials={trials.data?.trials ?? []} />}
         {!isChanged && saving.isSuccess && "Saved."}
       </p>
-      {base.rule.metadata_file && (
-        <WriteToFile
-          pack={base.rule.pack}
-          file={base.rule.metadata_file}
-          values={valuesInFile(base.rule)}
-          isChanged={isChanged}
-          onWritten={rebase}
-        />
-      )}
+      {isAllowed && destination.storage !== "git" && <DestinationNote {...destination} />}
       {hasConflict && <Conflict draft={draft} onChoose={replace} />}
       {saving.error && !hasConflict && !atField(saving.error) && <p role="alert">{saving.error.message}</p>}
       {isText ? (

@@ -74,7 +74,12 @@ function Controls({ job }: { job: Schedule }): ReactNode {
           </button>
         )}
         {job.may_edit && (
-          <Link to="/rules/$ref" params={{ ref: job.ref }} className="button quiet">
+          <Link
+            to="/actions/$ref"
+            params={{ ref: job.action }}
+            search={{ open: "schedule", schedule: job.ref }}
+            className="button quiet"
+          >
             Edit
           </Link>
         )}

@@ -5,7 +5,6 @@ import type { Schedule } from "../api/schedules.ts";
 import { usePacksFor } from "../packs/usePacksFor.ts";
 import { BrakeList } from "../rules/brakes/BrakeList.tsx";
 import { useZone } from "../time/zone.ts";
-import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
@@ -13,6 +12,7 @@ import { useRowLimit } from "../ui/useRowLimit.tsx";
 import { hasWords } from "../ui/words.ts";
 import { DayChart, Hours } from "./DayChart.tsx";
 import { JobRow } from "./JobRow.tsx";
+import { NewSchedule } from "./NewSchedule.tsx";
 import { schedulesQuery } from "./queries.ts";
 import { STATES } from "./states.ts";
 import { type Day, dayFrom, slotOf } from "./timeline.ts";
@@ -40,11 +40,7 @@ export function SchedulesPage(): ReactNode {
           text={q}
           onChange={q => void navigate({ search: old => ({ ...old, q }), replace: true })}
         />
-        {usePacksFor("rule").length > 0 && (
-          <Link to="/rules/new" search={{ type: "core.st2.CronTimer" }} className="button primary">
-            <Icon name="plus" /> New schedule
-          </Link>
-        )}
+        {usePacksFor("rule").length > 0 && <NewSchedule />}
       </header>
       {isPending && <Skeleton />}
       {error && <Failure error={error} retry={refetch} asOf={data ? dataUpdatedAt : undefined} />}

@@ -2,13 +2,13 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import type { FormEvent, ReactNode } from "react";
 import type { Action } from "../../api/actions.ts";
 import { getPolicy, type StoredPolicy } from "../../api/policies.ts";
+import { DestinationNote } from "../../definitions/DestinationNote.tsx";
+import { useDestination, useVersionCheck } from "../../definitions/storage.ts";
 import { FileToCommit } from "../../packs/FileToCommit.tsx";
 import { reloadPack } from "../../packs/queries.ts";
 import { Approvers } from "./Approvers.tsx";
 import { policyName, saveApproval, settingsOf, ttlOf } from "./approval.ts";
-import { DestinationNote } from "./DestinationNote.tsx";
 import { Checkbox, focusInvalid, Input } from "./inputs.tsx";
-import { useDestination, useVersionCheck } from "./storage.ts";
 import { useDraft } from "./useDraft.ts";
 import { usePackChoice } from "./usePackChoice.ts";
 

@@ -3,6 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import type { Action } from "../../api/actions.ts";
 import { deletePolicy, getPolicy, type Policy } from "../../api/policies.ts";
+import { RemoveDialog } from "../../definitions/RemoveDialog.tsx";
 import { uidOf, usePermissions } from "../../permissions.ts";
 import { describePolicy } from "../../policies/describe.ts";
 import { blockingError } from "../../ui/blockingError.ts";
@@ -11,7 +12,6 @@ import { ApprovalForm } from "./ApprovalForm.tsx";
 import { useApproverWarnings } from "./Approvers.tsx";
 import { settingsOf } from "./approval.ts";
 import { FOR_EDITING, useApprovalPolicy, useSchedules } from "./queries.ts";
-import { RemoveDialog } from "./RemoveDialog.tsx";
 
 /** The approval policy of an action, and its form. */
 export function ApprovalPanel({ action }: { action: Action }): ReactNode {

@@ -1,9 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
-import { Link } from "@tanstack/react-router";
+import { Link, useSearch } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import type { Action } from "../../api/actions.ts";
 import { deleteRule, getRule } from "../../api/rules.ts";
 import type { Schedule } from "../../api/schedules.ts";
+import { RemoveDialog } from "../../definitions/RemoveDialog.tsx";
 import { runFields } from "../../form/fields.ts";
 import { uidOf, usePermissions } from "../../permissions.ts";
 import { JobState, JobTimes } from "../../schedules/facts.tsx";
@@ -12,7 +13,6 @@ import { blockingError } from "../../ui/blockingError.ts";
 import { Failure, Skeleton } from "../../ui/Notice.tsx";
 import { useKeptText } from "../../ui/useKeptText.ts";
 import { FOR_EDITING, useApprovalPolicy, useSchedules } from "./queries.ts";
-import { RemoveDialog } from "./RemoveDialog.tsx";
 import { ScheduleForm } from "./ScheduleForm.tsx";
 import { defaultTiming, timingOf } from "./timing.ts";
 
@@ -45,12 +45,17 @@ function Schedules({ action, jobs }: { action: Action; jobs: Schedule[] }): Reac
   const [status, setStatus] = useState("");
   // A schedule that someone else adds meanwhile doesn't close the form.
   const [isFirst] = useState(jobs.length === 0);
-  const editing = useKeptText(`edited schedule ${action.ref}`, isFirst && !status ? NEW : "");
+  const [linked, setLinked] = useState(useSearch({ from: "/actions/$ref" }).schedule);
+  const editing = useKeptText(
+    `edited schedule ${action.ref}${linked ?? ""}`,
+    linked ?? (isFirst && !status ? NEW : ""),
+  );
   const finish = (status: string): void => {
     setStatus(status);
+    setLinked(undefined);
     editing.forget();
   };
-  const form = { action, onSaved: () => finish("Schedule saved."), onCancel: editing.forget };
+  const form = { action, onSaved: () => finish("Schedule saved."), onCancel: () => finish(status) };
   if (editing.text === NEW) {
     const onCancel = editing.isChanged ? form.onCancel : undefined;
     return (

@@ -33,7 +33,7 @@ export function SetupButtons({ action, canRun }: { action: Action; canRun: boole
     share: isAdmin && !action.internal,
   };
   const show = (open?: SetupStep): void =>
-    void navigate({ search: old => ({ ...old, open }), replace: true });
+    void navigate({ search: old => ({ ...old, open, schedule: undefined }), replace: true });
   return (
     <>
       {BUTTONS.filter(([step]) => isOffered[step]).map(([step, icon, name]) => (

@@ -2,11 +2,11 @@
 import type { Action } from "../../api/actions.ts";
 import { orMissing } from "../../api/missing.ts";
 import { changePolicy, createPolicy, getPolicy, type StoredPolicy } from "../../api/policies.ts";
+import { type Destination, NameTakenError, writeDefinition } from "../../definitions/storage.ts";
 import type { PendingFile } from "../../packs/FileToCommit.tsx";
 import { randomName } from "../../platform.ts";
 import { parseSpan } from "../../time/format.ts";
 import { APPROVAL } from "./queries.ts";
-import { type Destination, NameTakenError, writeDefinition } from "./storage.ts";
 
 export interface ApprovalSettings {
   /** One name on each line. */

@@ -1,17 +1,12 @@
 import { orMissing } from "../../api/missing.ts";
-import { readFile } from "../../api/packs.ts";
 import { namedParameters } from "../../api/raw.ts";
 import { ApiError } from "../../api/request.ts";
 import { getRule, type Rule, saveRule, tryRule, type Version } from "../../api/rules.ts";
+import { isReference, SecretKeys } from "../../definitions/secrets.ts";
+import { type Destination, NameTakenError, writeDefinition } from "../../definitions/storage.ts";
 import type { PendingFile } from "../../packs/FileToCommit.tsx";
 import { valuesInFile } from "../../rules/draft.ts";
-import { hasSecrets } from "../../ui/commands.ts";
-import { isFields } from "../../ui/values.ts";
-import { loadYaml } from "../../ui/yaml.ts";
-import { isReference, SecretKeys } from "./secrets.ts";
-import { type Destination, NameTakenError, writeDefinition } from "./storage.ts";
-
-type Parameters = Record<string, unknown>;
+import { unmasked } from "../../rules/ruleFile.ts";
 
 interface Schedule extends Version {
   destination: Destination;
@@ -57,18 +52,6 @@ export async function saveSchedule(schedule: Schedule): Promise<PendingFile | nu
 
 function newFile({ name, enabled, trigger, while_running, action }: Rule): Record<string, unknown> {
   return { name, enabled, trigger, while_running, action };
-}
-
-/** Returns what the rule's file has for the parameters that the API has masked. */
-async function unmasked(parameters: Parameters, { pack, path }: Destination): Promise<Parameters> {
-  const file = (await loadYaml()).read(await readFile(pack, path));
-  const written =
-    isFields(file) && isFields(file.action) && isFields(file.action.parameters) ? file.action.parameters : {};
-  const masked = Object.keys(parameters).filter(name => hasSecrets({ value: parameters[name] }));
-  const missing = masked.find(name => !(name in written));
-  if (missing)
-    throw new ApiError(400, `Enter ${missing} again: the rule's file doesn't have it.`, null, null, missing);
-  return Object.fromEntries(masked.map(name => [name, written[name]]));
 }
 
 async function checkStart(rule: Rule): Promise<void> {

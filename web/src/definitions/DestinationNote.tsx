@@ -9,5 +9,5 @@ export function DestinationNote({ pack, path, storage, error }: Destination): Re
     git: `The pack ${pack} comes from git, so you get a file to commit.`,
     database: `Saves to the database. The files of the pack ${pack} don't change.`,
   };
-  return <p className="hint">{storage ? notes[storage] : "Checking the pack…"}</p>;
+  return <p className="hint quiet-text">{storage ? notes[storage] : "Checking the pack…"}</p>;
 }

@@ -1,9 +1,9 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import type { ReactNode } from "react";
-import { changeFiles } from "../../api/packs.ts";
-import { reloadPack } from "../../packs/queries.ts";
-import { Confirm } from "../../ui/Confirm.tsx";
-import { Dialog } from "../../ui/Dialog.tsx";
+import { changeFiles } from "../api/packs.ts";
+import { reloadPack } from "../packs/queries.ts";
+import { Confirm } from "../ui/Confirm.tsx";
+import { Dialog } from "../ui/Dialog.tsx";
 import { type Place, useDestination } from "./storage.ts";
 
 interface Props extends Place {
@@ -11,7 +11,7 @@ interface Props extends Place {
   /** The consequences, in a sentence or two. */
   children: string;
   deleteFromDatabase: () => Promise<void>;
-  onRemoved: () => void;
+  onRemoved: () => void | Promise<void>;
   onClose: () => void;
 }
 
@@ -25,9 +25,9 @@ export function RemoveDialog(props: Props): ReactNode {
       await (storage === "file"
         ? changeFiles(pack, { files: { [path]: null } }, null)
         : props.deleteFromDatabase());
+      await props.onRemoved();
       await reloadPack(client, pack);
     },
-    onSuccess: props.onRemoved,
   });
   if (storage === "git") {
     return (

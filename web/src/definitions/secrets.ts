@@ -1,9 +1,9 @@
-/** Keeps the secrets of a schedule out of its rule: each becomes an encrypted key, which the rule reads. */
-import { deleteKey, setKey } from "../../api/keys.ts";
-import { ApiError } from "../../api/request.ts";
-import { listTeams } from "../../api/teams.ts";
-import { expressionFor } from "../../datastore/expression.ts";
-import { randomName } from "../../platform.ts";
+/** Keeps the secrets of a rule out of its file: each becomes an encrypted key, which the rule reads. */
+import { deleteKey, setKey } from "../api/keys.ts";
+import { ApiError } from "../api/request.ts";
+import { listTeams } from "../api/teams.ts";
+import { expressionFor } from "../datastore/expression.ts";
+import { randomName } from "../platform.ts";
 
 /** A value that names where a secret is, and contains none. */
 const REFERENCE =
@@ -40,7 +40,7 @@ export class SecretKeys {
     const team = (await listTeams())?.find(team => team.packs.includes(this.pack));
     const name = withinPatterns(`${ref}.${parameter}_${randomName().slice(0, 6)}`, team?.keys ?? []);
     try {
-      await setKey("system", { name, value, secret: true, description: `For the schedule ${ref}` }, null);
+      await setKey("system", { name, value, secret: true, description: `For the rule ${ref}` }, null);
     } catch (error) {
       if (!(error instanceof ApiError && error.status === 403)) throw error;
       const example = expressionFor("system", "NAME", true);

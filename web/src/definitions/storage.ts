@@ -1,14 +1,14 @@
 /** Where the definition of a rule or policy is kept, and how it gets there. */
+
 import { useQuery } from "@tanstack/react-query";
 import { useRef } from "react";
-import { changeFiles, getTree, readFile } from "../../api/packs.ts";
-import { ApiError } from "../../api/request.ts";
-import type { PendingFile } from "../../packs/FileToCommit.tsx";
-import { revisionsQuery } from "../../packs/queries.ts";
-import { READ_ONLY_PACK } from "../../packs/state.ts";
-import { withValues } from "../../packs/withValues.ts";
-import { usePermissions } from "../../permissions.ts";
-import { loadYaml } from "../../ui/yaml.ts";
+import { changeFiles, getTree, listRevisions, readFile } from "../api/packs.ts";
+import { checkPermissions } from "../api/permissions.ts";
+import { ApiError } from "../api/request.ts";
+import { reportWarnings } from "../api/warnings.ts";
+import type { PendingFile } from "../packs/FileToCommit.tsx";
+import { READ_ONLY_PACK } from "../packs/state.ts";
+import { loadYaml } from "../ui/yaml.ts";
 
 /** A file that Squall writes, a file that the user commits, or only the database. */
 export type Storage = "file" | "git" | "database";
@@ -25,16 +25,26 @@ export interface Destination extends Place {
   error: Error | null;
 }
 
-export function useDestination({ pack, path }: Place): Destination {
-  const allowed = usePermissions(
+export async function storageOf(pack: string): Promise<Storage> {
+  const [canView, canWrite] = await checkPermissions(
     ["pack_view", "pack_install"].map(permission => ({ permission, uid: `pack:${pack}` })),
   );
-  const [canView = false, canWrite = false] = allowed ?? [];
-  const hasFile = canView && path !== "" && pack !== READ_ONLY_PACK;
-  const { data, error } = useQuery({ ...revisionsQuery(pack), enabled: hasFile });
-  if (!allowed || (hasFile && !data)) return { pack, path, storage: undefined, error };
-  const isFromGit = hasFile && data?.some(revision => !revision.replaced_at && revision.commit);
-  return { pack, path, storage: isFromGit ? "git" : hasFile && canWrite ? "file" : "database", error: null };
+  if (!canView || pack === READ_ONLY_PACK) return "database";
+  if ((await listRevisions(pack)).some(revision => !revision.replaced_at && revision.commit)) return "git";
+  return canWrite ? "file" : "database";
+}
+
+export async function destinationOf(place: Place): Promise<Destination> {
+  return { ...place, storage: place.path ? await storageOf(place.pack) : "database", error: null };
+}
+
+export function useDestination({ pack, path }: Place): Destination {
+  const { data, error } = useQuery({
+    queryKey: ["pack storage", pack],
+    queryFn: () => storageOf(pack),
+    enabled: path !== "",
+  });
+  return { pack, path, storage: path ? data : "database", error };
 }
 
 /** The name of a new rule or policy, or its file, is in use. */
@@ -56,6 +66,7 @@ export async function writeDefinition(
     if (isNew && tree?.files.some(file => file.path === path)) {
       throw new NameTakenError(`The pack ${pack} already has the file ${path}.`);
     }
+    const { withValues } = await import("../packs/withValues.ts");
     const text = isNew ? (await loadYaml()).write(values) : withValues(await readFile(pack, path), values);
     if (storage === "git") return { pack, path, text };
     try {
@@ -80,4 +91,35 @@ export function useVersionCheck(initial: string | null): (current: string | null
       "Someone else changed this while you were editing it. Save again to replace their change.",
     );
   };
+}
+
+/** Returns the place of a rule or policy. A new one gets a file in `folder`. */
+export function placeOf(
+  folder: string,
+  { pack, name }: { pack: string; name: string },
+  stored?: { pack: string; metadata_file?: string | null },
+): Place {
+  if (!stored) return { pack, path: `${folder}/${name.replace(/[^\w-]/g, "_") || "NAME"}.yaml` };
+  return { pack, path: (stored.pack === pack && stored.metadata_file) || "" };
+}
+
+/** Writes a definition that the API has checked and stored to its file. It is in effect either way, so a failure is a warning. */
+export async function keepInPack(
+  destination: Destination,
+  values: () => Promise<Record<string, unknown>>,
+  isNew: boolean,
+): Promise<void> {
+  const { pack, path, storage } = destination;
+  if (storage === "git")
+    reportWarnings([
+      `The pack ${pack} comes from git. To keep this change, also make it in ${path} of its repository.`,
+    ]);
+  if (storage !== "file") return;
+  try {
+    await writeDefinition(destination, await values(), isNew);
+  } catch (error) {
+    reportWarnings([
+      `The change is in effect, but isn't in ${path}: ${error instanceof Error ? error.message : error}`,
+    ]);
+  }
 }
