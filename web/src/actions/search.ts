@@ -1,4 +1,4 @@
-const SETUP_STEPS = ["schedule", "approval", "share"] as const;
+const SETUP_STEPS = ["schedule", "notify", "approval", "share"] as const;
 
 export type SetupStep = (typeof SETUP_STEPS)[number];
 

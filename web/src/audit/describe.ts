@@ -18,6 +18,7 @@ const WORDS: Record<string, string> = {
   "POST /packs/install": "installed packs",
   "POST /packs/register": "registered packs",
   "POST /packs/uninstall": "removed packs",
+  "POST /routes/{ref}/test": "tested route",
   "POST /purge": "purged history",
   "POST /sensortypes/{ref}/restart": "restarted",
   "POST /triggerinstances": "sent a test event",
@@ -67,7 +68,7 @@ const PAGES = {
 
 /** Returns the page of what an entry is about; `null` if it has none. */
 export function targetOf({ route, resource_type, resource }: AuditEntry): Target | null {
-  if (resource === null) return null;
+  if (resource === null || route.startsWith("/routes/")) return null;
   const isId = /^[0-9a-f]{24}$/.test(resource);
   if (route.startsWith("/executions/bulk")) return isId ? { to: "/executions/bulk/$id", id: resource } : null;
   if (resource_type === "execution" || resource_type === "inquiry") {

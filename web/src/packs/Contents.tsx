@@ -7,6 +7,7 @@ import { triggerTypesQuery, useRules } from "../rules/queries.ts";
 import { useSensors } from "../sensors/queries.ts";
 import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice } from "../ui/Notice.tsx";
+import { routesQuery } from "./queries.ts";
 
 /** What a pack defines, with links. */
 export function Contents({ pack }: { pack: string }): ReactNode {
@@ -15,8 +16,11 @@ export function Contents({ pack }: { pack: string }): ReactNode {
   const sensors = useSensors();
   const triggers = useQuery(triggerTypesQuery);
   const policies = usePolicies();
+  const routes = useQuery(routesQuery);
   const isOwn = (item: { pack: string }): boolean => item.pack === pack;
-  if ([actions, rules, sensors, triggers, policies].every(list => list.data && !list.data.some(isOwn))) {
+  if (
+    [actions, rules, sensors, triggers, policies, routes].every(list => list.data && !list.data.some(isOwn))
+  ) {
     return (
       <Notice title="No actions or rules yet">
         <p>
@@ -78,6 +82,13 @@ export function Contents({ pack }: { pack: string }): ReactNode {
               {name}
             </Link>{" "}
             <span className="quiet-text">{resource_ref}</span>
+          </li>
+        ))}
+      </Part>
+      <Part name="Routes" error={routes.error}>
+        {routes.data?.filter(isOwn).map(({ ref, name, destination }) => (
+          <li key={ref}>
+            {name} <span className="quiet-text">{destination}</span>
           </li>
         ))}
       </Part>

@@ -1,5 +1,6 @@
 import { type QueryClient, queryOptions, useQuery } from "@tanstack/react-query";
 import { every } from "../api/every.ts";
+import { listRoutes } from "../api/notifications.ts";
 import {
   getConfig,
   getConfigSchema,
@@ -30,6 +31,7 @@ const CONTENTS: ReadonlySet<unknown> = new Set([
   "policies",
   "policy",
   "trigger types",
+  "routes",
 ]);
 
 /** Reads everything anew that is on the page of a pack, and what it defines when a page next shows that. */
@@ -116,3 +118,8 @@ export const differencesQuery = (ref: string, revision: string, to?: string) =>
 
 export const driftQuery = (ref: string) =>
   queryOptions({ queryKey: ["pack drift", ref], queryFn: ({ signal }) => getDrift(ref, signal) });
+
+export const routesQuery = queryOptions({
+  queryKey: ["routes"],
+  queryFn: ({ signal }) => listRoutes(signal),
+});

@@ -44,6 +44,20 @@ export function JobTimes({ job }: { job: Schedule }): ReactNode {
           "No next run"
         )}
       </small>
+      {job.alerts_nobody && job.next_time && job.may_edit && (
+        <p>
+          <small>
+            <Link
+              className="job-unwatched"
+              to="/actions/$ref"
+              params={{ ref: job.action }}
+              search={{ open: "notify" }}
+            >
+              No route reports its failures
+            </Link>
+          </small>
+        </p>
+      )}
       {job.warning && <p className="job-warning">{job.warning}</p>}
     </>
   );

@@ -60,11 +60,7 @@ function Effects({ action }: { action: string }): ReactNode {
     <>
       <p>
         Every run waits under Approvals until someone approves it, whether a person, a schedule or a workflow
-        starts it. To notify approvers, add a{" "}
-        <a href="/manual/guides/notifications.html" target="_blank" rel="noreferrer">
-          route
-        </a>
-        .
+        starts it. To tell approvers, add a route with Notify.
       </p>
       {jobs.length > 0 && (
         <p className="callout">

@@ -39,7 +39,13 @@ export function ScheduleForm({ action, stored, name, timing, onSaved, onCancel }
   const packs = usePackChoice("rule", action);
   const keptAs = `schedule ${action.ref} ${old?.ref ?? ""}`;
   const skips = !old || old.while_running === "skip";
-  const { draft, change, forget } = useDraft(keptAs, { ...timing, name, pack: old?.pack ?? packs[0], skips });
+  const { draft, change, forget } = useDraft(keptAs, {
+    ...timing,
+    name,
+    pack: old?.pack ?? packs[0],
+    skips,
+    within: old?.expect?.success_within ?? "",
+  });
   const destination = useDestination({
     pack: draft.pack,
     path: old ? (old.metadata_file ?? "") : `rules/${draft.name}.yaml`,
@@ -57,6 +63,7 @@ export function ScheduleForm({ action, stored, name, timing, onSaved, onCancel }
     return {
       ...(base ?? { pack: draft.pack, name: draft.name, enabled: true, criteria: {} }),
       ...((draft.skips || skips) && { while_running: draft.skips ? "skip" : undefined }),
+      expect: draft.within.trim() ? { success_within: draft.within.trim() } : undefined,
       trigger: { type: CRON_TIMER, parameters },
       action: { ...base?.action, ref: action.ref, parameters: { ...Object.fromEntries(kept), ...typed } },
     };
@@ -100,6 +107,17 @@ export function ScheduleForm({ action, stored, name, timing, onSaved, onCancel }
             label="Skip a run if the previous one hasn't finished"
             isOn={draft.skips}
             onChange={skips => change({ skips })}
+          />
+          <Input
+            label="Expect success within (optional)"
+            hint="A run that takes longer, or is missed, is reported as late."
+            value={draft.within}
+            error={
+              /^\s*(\d+(ms|[smhdw])\s*)*$/.test(draft.within)
+                ? undefined
+                : "Enter a duration such as 30m or 2h."
+            }
+            onChange={within => change({ within })}
           />
           {!old && (
             <div className="side-by-side">

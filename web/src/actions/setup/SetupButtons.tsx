@@ -1,7 +1,7 @@
 import { getRouteApi, lazyRouteComponent } from "@tanstack/react-router";
 import { type ReactNode, Suspense } from "react";
 import type { Action } from "../../api/actions.ts";
-import { uidOf, usePermissions } from "../../permissions.ts";
+import { uidOf, useCan, usePermissions } from "../../permissions.ts";
 import { useSession } from "../../session.ts";
 import { Icon } from "../../ui/Icon.tsx";
 import type { SetupStep } from "../search.ts";
@@ -12,11 +12,12 @@ const SetupDialog = lazyRouteComponent(() => import("./SetupDialog.tsx"), "Setup
 
 const BUTTONS = [
   ["schedule", "clock", "Schedule"],
+  ["notify", "events", "Notify"],
   ["approval", "inquiries", "Require approval"],
   ["share", "user", "Share"],
 ] as const;
 
-/** Those of Schedule, Require approval and Share that the user may use, and the open dialog. */
+/** Those of Schedule, Notify, Require approval and Share that the user may use, and the open dialog. */
 export function SetupButtons({ action, canRun }: { action: Action; canRun: boolean }): ReactNode {
   const { open } = route.useSearch();
   const navigate = route.useNavigate();
@@ -29,6 +30,7 @@ export function SetupButtons({ action, canRun }: { action: Action; canRun: boole
   const needsApproval = useApprovalPolicy(action.ref).policy?.enabled;
   const isOffered = {
     schedule: canRun && canAddRule.includes(true) && !action.internal,
+    notify: useCan("pack_list") && canAddRule.includes(true),
     approval: canAddPolicy,
     share: isAdmin && !action.internal,
   };

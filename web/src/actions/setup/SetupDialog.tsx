@@ -5,10 +5,16 @@ import { Dialog } from "../../ui/Dialog.tsx";
 import { Icon } from "../../ui/Icon.tsx";
 import type { SetupStep } from "../search.ts";
 import { ApprovalPanel } from "./ApprovalPanel.tsx";
+import { NotifyPanel } from "./NotifyPanel.tsx";
 import { SchedulePanel } from "./SchedulePanel.tsx";
 import "./setup.css";
 
-const TITLES = { schedule: "Schedule", approval: "Require approval for", share: "Share" };
+const TITLES = {
+  schedule: "Schedule",
+  notify: "Notify about",
+  approval: "Require approval for",
+  share: "Share",
+};
 
 interface Props {
   action: Action;
@@ -27,6 +33,7 @@ export function SetupDialog({ action, step, onClose }: Props): ReactNode {
           </button>
         </form>
         {step === "schedule" && <SchedulePanel action={action} />}
+        {step === "notify" && <NotifyPanel action={action} />}
         {step === "approval" && <ApprovalPanel action={action} />}
         {step === "share" && <SharePanel action={action.ref} />}
       </div>

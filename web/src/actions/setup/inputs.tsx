@@ -8,7 +8,7 @@ interface InputProps {
   onChange: (value: string) => void;
   /** Turns the input into a drop-down. Each option is a value, or a value and its label. */
   options?: readonly (string | readonly [string, string])[];
-  type?: "time";
+  type?: "time" | "password";
   hint?: string;
   error?: string;
 }
@@ -37,7 +37,13 @@ export function Input({ label, value, onChange, options, type, hint, error }: In
           ))}
         </select>
       ) : (
-        <input {...shared} type={type} spellCheck={false} autoCapitalize="none" />
+        <input
+          {...shared}
+          type={type}
+          spellCheck={false}
+          autoCapitalize="none"
+          autoComplete={type === "password" ? "new-password" : undefined}
+        />
       )}
       <small id={`${id}-about`}>{error ? <span role="alert">{error}</span> : hint}</small>
     </div>

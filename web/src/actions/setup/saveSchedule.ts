@@ -50,8 +50,8 @@ export async function saveSchedule(schedule: Schedule): Promise<PendingFile | nu
   }
 }
 
-function newFile({ name, enabled, trigger, while_running, action }: Rule): Record<string, unknown> {
-  return { name, enabled, trigger, while_running, action };
+function newFile({ name, enabled, trigger, while_running, expect, action }: Rule): Record<string, unknown> {
+  return { name, enabled, trigger, while_running, expect, action };
 }
 
 async function checkStart(rule: Rule): Promise<void> {
