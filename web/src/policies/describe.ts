@@ -31,7 +31,8 @@ export function describePolicy({
       const users = listOf(parameters.users).join(" or ") || "anyone";
       const roles = listOf(parameters.roles).join(" or ");
       const second = parameters.allow_requester === false ? ", except the requester" : "";
-      return `Needs approval by ${users}${roles && ` with the role ${roles}`}${second}`;
+      const exempt = listOf(parameters.exempt_schedules).join(", ");
+      return `Needs approval by ${users}${roles && ` with the role ${roles}`}${second}${exempt && `; exempt: ${exempt}`}`;
     }
     default:
       return policy_type;

@@ -9,6 +9,7 @@ import { reloadPack } from "../../packs/queries.ts";
 import { Approvers } from "./Approvers.tsx";
 import { policyName, saveApproval, settingsOf, ttlOf } from "./approval.ts";
 import { Checkbox, focusInvalid, Input } from "./inputs.tsx";
+import { useSchedules } from "./queries.ts";
 import { useDraft } from "./useDraft.ts";
 import { usePackChoice } from "./usePackChoice.ts";
 
@@ -31,6 +32,10 @@ export function ApprovalForm({ action, stored, onSaved, onCancel }: Props): Reac
     pack: old?.pack ?? draft.pack,
     path: old?.metadata_file ?? `policies/${policyName(action)}.yaml`,
   });
+  const schedules = new Set([
+    ...initial.exempt,
+    ...(useSchedules(action.ref).data ?? []).map(job => job.ref),
+  ]);
   const checkVersion = useVersionCheck(stored?.version ?? null);
   const leave = (next: () => void): void => {
     forget();
@@ -62,6 +67,17 @@ export function ApprovalForm({ action, stored, onSaved, onCancel }: Props): Reac
         isOn={draft.needsSecondPerson}
         onChange={needsSecondPerson => change({ needsSecondPerson })}
       />
+      {[...schedules].map(ref => (
+        <Checkbox
+          key={ref}
+          label={`Exempt the schedule ${ref}`}
+          hint="Its runs start without approval, except with Run now. Whoever can edit it chooses their parameters."
+          isOn={draft.exempt.includes(ref)}
+          onChange={isOn =>
+            change({ exempt: isOn ? [...draft.exempt, ref] : draft.exempt.filter(other => other !== ref) })
+          }
+        />
+      ))}
       <div className="side-by-side">
         <Input
           label="Expires after"

@@ -55,13 +55,15 @@ export function ApprovalPanel({ action }: { action: Action }): ReactNode {
 }
 
 function Effects({ action }: { action: string }): ReactNode {
-  const jobs = useSchedules(action).data?.filter(job => job.next_time) ?? [];
+  const { exempt } = settingsOf(useApprovalPolicy(action).policy?.parameters ?? {});
+  const jobs = useSchedules(action).data?.filter(job => job.next_time && !exempt.includes(job.ref)) ?? [];
   return (
     <>
       <p>
         Every run waits under Approvals until someone approves it, whether a person, a schedule or a workflow
         starts it. To tell approvers, add a route with Notify.
       </p>
+      {exempt.length > 0 && <p>Exempt schedules: {exempt.join(", ")}</p>}
       {jobs.length > 0 && (
         <p className="callout">
           <b>Scheduled runs need approval too.</b> This action runs{" "}

@@ -33,7 +33,10 @@ export function SchedulePanel({ action }: { action: Action }): ReactNode {
   return (
     <>
       {policy?.enabled && (
-        <p className="callout">This action requires approval, so each scheduled run waits for one too.</p>
+        <p className="callout">
+          This action requires approval, so each scheduled run waits for one too. You can exempt a schedule
+          under Approval required.
+        </p>
       )}
       <Schedules action={action} jobs={schedules.data ?? []} />
     </>

@@ -15,6 +15,8 @@ export interface ApprovalSettings {
   needsSecondPerson: boolean;
   /** A duration, or `never`. */
   expiry: string;
+  /** Refs of the schedules whose runs need no approval. */
+  exempt: string[];
 }
 
 const MINUTE = 60_000;
@@ -25,11 +27,18 @@ export function settingsOf({
   roles,
   allow_requester,
   ttl,
+  exempt_schedules,
 }: Record<string, unknown>): ApprovalSettings {
   const lines = (names: unknown): string => (Array.isArray(names) ? names.join("\n") : "");
   const minutes = Number(ttl ?? DEFAULT_TTL);
   const expiry = minutes === 0 ? "never" : minutes % 60 === 0 ? `${minutes / 60}h` : `${minutes}m`;
-  return { users: lines(users), roles: lines(roles), needsSecondPerson: allow_requester === false, expiry };
+  return {
+    users: lines(users),
+    roles: lines(roles),
+    needsSecondPerson: allow_requester === false,
+    expiry,
+    exempt: namesIn(lines(exempt_schedules)),
+  };
 }
 
 export const namesIn = (text: string): string[] => [
@@ -65,6 +74,7 @@ export async function saveApproval(
     roles: listed(settings.roles),
     allow_requester: !settings.needsSecondPerson,
     ttl: ttlOf(settings.expiry),
+    exempt_schedules: settings.exempt.length > 0 ? settings.exempt : undefined,
   };
   if (current) {
     const values = { enabled: true, parameters };
