@@ -6,7 +6,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { type Api, call, login, run } from "./api.ts";
 import { checkAccessibility, launch, picture, signIn, visit } from "./browser.ts";
-import { expectInvalid } from "./fields.ts";
+import { expectInvalid, retype } from "./fields.ts";
 import { createData, defineAccess, PASSWORD, removeData, startNode, type TestNode } from "./node.ts";
 import { type Pages, servePages } from "./pages.ts";
 import { exportValidPack } from "./validation.ts";
@@ -76,7 +76,7 @@ it("leads from the start page to a script that is tried, fixed and tried again",
   await review("start");
   await page.getByRole("link", { name: "New action" }).click();
   await field("Title").fill("Clear cache");
-  await field("Script").fill(SCRIPT.replace("print", "prnt"));
+  await retype(field("Script"), SCRIPT.replace("print", "prnt"));
   await button("Add $1").click();
   await button("Add $API_TOKEN").click();
   await field("Value").selectOption("stored");
@@ -98,7 +98,7 @@ it("leads from the start page to a script that is tried, fixed and tried again",
   await button("Run").click();
   await region("Preview").getByText("NameError").first().waitFor();
   await review("failed");
-  await field("Script").fill(SCRIPT);
+  await retype(field("Script"), SCRIPT);
   await button("Save and run").click();
   await region("Preview").getByText(`Cleared ${SITE} with ********`).waitFor();
   expect(exportValidPack(api, "scripts")["pack.yaml"]).toContain("edition: 2");
@@ -115,7 +115,7 @@ it("gives a stored secret to the runs of a user who can't read it", async () => 
 });
 
 it("shows another person's change before it overwrites it", async () => {
-  await field("Script").fill(`${SCRIPT}print("mine")\n`);
+  await retype(field("Script"), `${SCRIPT}print("mine")\n`);
   const files = { "actions/clear_cache_script.py": '#!/usr/bin/env python3\nprint("theirs")\n' };
   await call(api, "PUT", "/packs/scripts/files", { files });
   await page.reload();
@@ -137,7 +137,7 @@ it("refuses a name that is taken, and shows the files for a pack from git", asyn
   await run(api, "packs.install", { packs: [`file://${cwd}`] });
   await page.goto("/actions/new");
   await field("Title").fill("Clear cache");
-  await field("Script").fill("uptime");
+  await retype(field("Script"), "uptime");
   await field("Run on").selectOption("hosts");
   await field("Hosts").fill("web1\nweb2, deploy@web3");
   await button("Save").click();
@@ -153,7 +153,7 @@ it("keeps a script's defaults and order, and warns of an edit that breaks a sche
   await button("Discard changes").click();
   await button("Discard").click();
   await field("Title").fill("Backup");
-  await field("Script").fill(`echo "$SITE \${DAYS:-7} $AREA"`);
+  await retype(field("Script"), `echo "$SITE \${DAYS:-7} $AREA"`);
   for (const name of ["SITE", "DAYS", "AREA"]) await button(`Add $${name}`).click();
   await button("Save").click();
   await page.waitForURL("**/actions/scripts.backup");
@@ -181,7 +181,7 @@ it("lets a maintainer create only the team's pack", async () => {
   await signIn(page, "ana");
   await page.getByRole("link", { name: "New action" }).click();
   await field("Title").fill("Count rows");
-  await field("Script").fill('echo "$(wc -l <"$ROWS") rows"');
+  await retype(field("Script"), 'echo "$(wc -l <"$ROWS") rows"');
   await button("Add $ROWS").click();
   await field("Type").selectOption("File");
   expect(await field("Pack").inputValue()).toBe("db");

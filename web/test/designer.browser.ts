@@ -20,6 +20,7 @@ import {
 } from "./api.ts";
 import { asAdministrator, checkAccessibility, launch, picture, visit } from "./browser.ts";
 import { node, panel } from "./designer.ts";
+import { retype } from "./fields.ts";
 
 let browser: Browser;
 let api: Api;
@@ -293,16 +294,16 @@ it("starts a new workflow with steps, which have completion, live errors and a g
   name = "listed.hello";
   await node(page, "greet").waitFor();
   const text = await definitionOf(api, name);
-  await editor(page).fill(`${text}  - name: bye\n    run: date\n    allow_f`);
+  await retype(editor(page), `${text}  - name: bye\n    run: date\n    allow_f`);
   await page.keyboard.press("Control+Space");
   await page.getByRole("option", { name: /allow_failure/ }).waitFor();
   const withStep = (read: string): string =>
     `${text}  - {name: bye, run: date, if: "{{ steps.${read}.stdout == '' }}"}\n`;
-  await editor(page).fill(withStep("gret"));
+  await retype(editor(page), withStep("gret"));
   await page.getByText('Did you mean "greet"?').first().waitFor();
   await node(page, "bye").waitFor();
   await picture(page, "designer-steps");
-  await editor(page).fill(withStep("greet"));
+  await retype(editor(page), withStep("greet"));
   expect(await save(page)).toBe(withStep("greet"));
   await page.goto(`/executions/${(await run(api, name, {})).id}`);
   await page.getByText("Skipped", { exact: true }).first().waitFor();

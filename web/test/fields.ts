@@ -15,3 +15,9 @@ export async function expectInvalid(field: Locator, reason: RegExp): Promise<voi
     });
   await expect.poll(explanation).toMatch(reason);
 }
+
+/** Replaces the text of a code editor as a person does. With `fill`, the text may arrive before the editor knows the selection. */
+export async function retype(editor: Locator, text: string): Promise<void> {
+  await editor.press("Control+a");
+  await editor.page().keyboard.insertText(text);
+}

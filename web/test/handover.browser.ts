@@ -45,7 +45,9 @@ async function createAction(page: Page): Promise<void> {
   await button(page, "Save").click();
   await expectInvalid(name, /letter/);
   await page.reload();
-  expect(await field(page, "Script").inputValue()).toBe(SCRIPT);
+  await expect
+    .poll(async () => (await field(page, "Script").locator(".cm-line").allTextContents()).join("\n"))
+    .toBe(SCRIPT);
   await name.fill("customer");
   await button(page, "Add $TOKEN").click();
   const token = page.getByRole("group", { name: "Parameter 2" });

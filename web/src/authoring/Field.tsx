@@ -19,6 +19,8 @@ interface Props<T extends string> {
   options?: Record<T, string>;
   /** Makes it a text area. */
   rows?: number;
+  /** Replaces the input, and gets its error. */
+  editor?: (error: string | undefined) => ReactNode;
   list?: string;
   readOnly?: boolean;
 }
@@ -30,6 +32,7 @@ export function Field<T extends string>({
   hint,
   onChange,
   options,
+  editor,
   ...rest
 }: Props<T>): ReactNode {
   const id = useId();
@@ -51,7 +54,9 @@ export function Field<T extends string>({
   return (
     <div className="field" data-path={path}>
       <label htmlFor={id}>{label}</label>
-      {options ? (
+      {editor ? (
+        editor(error?.message)
+      ) : options ? (
         <select {...attributes}>
           {Object.entries<string>(options).map(([value, name]) => (
             <option key={value} value={value}>

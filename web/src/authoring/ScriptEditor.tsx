@@ -51,7 +51,11 @@ export function ScriptEditor({ initial, packs, startsAtTrial = false }: Props): 
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => {
     if (failures === 0 || saving.isPending) return;
-    form.current?.querySelector<HTMLElement>('[aria-invalid="true"], .script-outcome:not(:empty)')?.focus();
+    form.current
+      ?.querySelector<HTMLElement>(
+        '[aria-invalid="true"], [data-invalid="true"], .script-outcome:not(:empty)',
+      )
+      ?.focus();
   }, [failures, saving.isPending]);
 
   const save = async (next: "stay" | "try" | "leave", version = typed.version): Promise<boolean> => {

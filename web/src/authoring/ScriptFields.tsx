@@ -1,7 +1,9 @@
-import { type ReactNode, useId } from "react";
+import { type ReactNode, useId, useState } from "react";
 import { type Draft, nameFrom } from "./draft.ts";
 import { Checkbox, Field } from "./Field.tsx";
 import { ParameterRows } from "./ParameterRows.tsx";
+import { packagesIn, parsePackages, withPackages } from "./packages.ts";
+import { ScriptInput } from "./ScriptInput.tsx";
 
 interface Props {
   draft: Draft;
@@ -14,6 +16,9 @@ interface Props {
 
 export function ScriptFields({ draft, set, packs, interpreter }: Props): ReactNode {
   const list = useId();
+  const isPython = interpreter
+    ? interpreter.includes("python")
+    : draft.language === "python" || /^(#!.*python|import \w|from \S+ import )/m.test(draft.script);
   const followsTitle = packs !== null && draft.name === nameFrom(draft.title);
   return (
     <>
@@ -61,9 +66,15 @@ export function ScriptFields({ draft, set, packs, interpreter }: Props): ReactNo
       <Field
         label="Script"
         path="script"
-        placeholder="Paste a shell or Python script"
         hint="It succeeds if it exits with 0. People who can run it can read it, so pass passwords as secret parameters."
-        rows={10}
+        editor={error => (
+          <ScriptInput
+            value={draft.script}
+            onChange={script => set({ script })}
+            isPython={isPython}
+            error={error}
+          />
+        )}
         value={draft.script}
         onChange={script => set({ script })}
       />
@@ -78,6 +89,7 @@ export function ScriptFields({ draft, set, packs, interpreter }: Props): ReactNo
           />
         </div>
       )}
+      {isPython && !draft.isRemote && <Packages draft={draft} set={set} />}
       <ParameterRows
         script={draft.script}
         parameters={draft.parameters}
@@ -85,6 +97,22 @@ export function ScriptFields({ draft, set, packs, interpreter }: Props): ReactNo
       />
       <Target draft={draft} set={set} />
     </>
+  );
+}
+
+function Packages({ draft: { script }, set }: Pick<Props, "draft" | "set">): ReactNode {
+  const [typed, setTyped] = useState("");
+  const listed = packagesIn(script).join(", ");
+  return (
+    <Field
+      label="Packages (optional)"
+      hint="Such as requests, boto3==1.35.0. The first run installs them, and its log shows the progress."
+      value={parsePackages(typed).join(", ") === listed ? typed : listed}
+      onChange={text => {
+        setTyped(text);
+        set({ script: withPackages(script, parsePackages(text)) });
+      }}
+    />
   );
 }
 

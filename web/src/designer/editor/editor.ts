@@ -5,9 +5,9 @@ import { lintGutter } from "@codemirror/lint";
 import { EditorState, Prec, type Text } from "@codemirror/state";
 import { EditorView, keymap, tooltips, type ViewUpdate } from "@codemirror/view";
 import { basicSetup } from "codemirror";
+import { look } from "../../ui/editorLook.ts";
 import type { Suggestions } from "../expressions/complete.ts";
 import { keepLineEnds } from "./document.ts";
-import { look } from "./look.ts";
 
 interface Options {
   /** Name for screen readers. */

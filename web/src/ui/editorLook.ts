@@ -60,7 +60,7 @@ const colors = HighlightStyle.define([
   { tag: [tags.propertyName, tags.definition(tags.propertyName)], color: "var(--accent)" },
   { tag: [tags.comment, tags.meta], color: "var(--text-2)" },
   { tag: [tags.string, tags.special(tags.string)], color: "var(--done)" },
-  { tag: [tags.labelName, tags.typeName], color: "var(--asking)" },
+  { tag: [tags.keyword, tags.labelName, tags.typeName], color: "var(--asking)" },
 ]);
 
 export const look: Extension = [theme, syntaxHighlighting(colors)];
