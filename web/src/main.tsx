@@ -9,13 +9,13 @@ import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { RouterProvider } from "@tanstack/react-router";
 import { lazy, StrictMode } from "react";
 import { createRoot } from "react-dom/client";
+import { toCanonicalJson } from "./api/json.ts";
 import { ApiError, whenUnauthorized } from "./api/request.ts";
 import { prefetchResult } from "./execution/prefetchResult.ts";
 import { parseRunSearch } from "./execution/search.ts";
 import { oldAddress } from "./frame/oldAddress.ts";
 import { createAppRouter } from "./router.tsx";
 import { endSession, sessionQuery } from "./session.ts";
-import { toCanonicalJson } from "./ui/json.ts";
 
 const moved = oldAddress(location.hash);
 if (moved) history.replaceState(null, "", moved);

@@ -2,9 +2,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, expect, inject, it } from "vitest";
-import { applyChanges } from "../src/designer/text/changes.ts";
+import { applyChanges } from "../src/definitions/changes.ts";
+import { Source } from "../src/definitions/source.ts";
 import { addTask, renameTask } from "../src/designer/text/operations.ts";
-import { Source } from "../src/designer/text/source.ts";
 import { tasksOf } from "../src/designer/text/workflow.ts";
 import {
   type Api,

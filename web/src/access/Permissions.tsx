@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactNode, useDeferredValue, useId, useState } from "react";
-import { actionsQuery } from "../actions/queries.ts";
 import { checkUser, type Decision } from "../api/access.ts";
+import { actionsQuery } from "../catalog/actions.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { describePermissions, describeResource, KINDS, type ResourceKind, uidFor } from "./describe.ts";
 import { permissionsQuery } from "./queries.ts";

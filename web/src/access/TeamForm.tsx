@@ -1,8 +1,8 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
+import { toJson } from "../api/json.ts";
 import { getTeam, setTeam, type Team } from "../api/teams.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
-import { toJson } from "../ui/json.ts";
 import { teamsQuery } from "./queries.ts";
 import { TEAM_FIELDS, teamOf, valuesOf } from "./teamFields.ts";
 

@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import { DAYS } from "../catalog/activity.ts";
 import { ActivityBars, type DailyCounts, sum } from "../ui/ActivityBars.tsx";
-import { DAYS } from "./activity.ts";
 
 interface Props {
   action: string;

@@ -2,8 +2,8 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import type { Action } from "../api/actions.ts";
+import { entryPointQuery } from "../catalog/actions.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
-import { entryPointQuery } from "./queries.ts";
 
 /** The script or workflow of an action, as it is now. */
 export function Source({ action }: { action: Action }): ReactNode {

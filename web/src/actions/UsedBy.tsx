@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
+import { actionsQuery } from "../catalog/actions.ts";
 import { usePermissions } from "../permissions.ts";
 import { rulesQuery } from "../rules/queries.ts";
 import { Failure } from "../ui/Notice.tsx";
-import { actionsQuery } from "./queries.ts";
 import { findWorkflows } from "./uses.ts";
 
 /** The rules and the workflows that use an action. */

@@ -1,5 +1,5 @@
 import { useSyncExternalStore } from "react";
-import { preference } from "../ui/preference.ts";
+import { preference } from "../preference.ts";
 
 /** Refs of the actions that the user has marked, divided by blanks. */
 const setting = preference("favourites", "", () => true);

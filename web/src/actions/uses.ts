@@ -1,7 +1,7 @@
 import type { ActionSummary } from "../api/actions.ts";
 import { getEntryPoint } from "../api/definition.ts";
 import { ApiError, whenAllowed } from "../api/request.ts";
-import { isWorkflow } from "../workflows/runners.ts";
+import { isWorkflow } from "../catalog/runners.ts";
 
 /** Definitions that are read at a time: the browser has few connections, and the page needs some of them. */
 const PARALLEL_READS = 3;

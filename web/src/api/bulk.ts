@@ -1,6 +1,6 @@
-import { toJson } from "../ui/json.ts";
 import { conditionsOf, type Filter } from "./executions.ts";
 import type * as api from "./generated.ts";
+import { toJson } from "./json.ts";
 import { orMissing } from "./missing.ts";
 import { request } from "./request.ts";
 import { address, type Body } from "./routes.ts";

@@ -1,5 +1,5 @@
-import { toJson } from "../ui/json.ts";
 import type * as api from "./generated.ts";
+import { toJson } from "./json.ts";
 import { ApiError, request, requestAll, send } from "./request.ts";
 import { address, type Body, type Query } from "./routes.ts";
 import { type ObjectSchema, objectSchemaOf } from "./schemas.ts";

@@ -1,10 +1,10 @@
 import { randomName } from "../platform.ts";
-import type { Status } from "../status/status.ts";
 import type * as api from "./generated.ts";
 import * as older from "./older.ts";
 import { type RawExecution, rowOfExecution } from "./raw.ts";
 import { request, send } from "./request.ts";
 import { address, type Body, type Query } from "./routes.ts";
+import type { Status } from "./status.ts";
 
 /** What lists and timelines show of an execution. */
 export interface Row {

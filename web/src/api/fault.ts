@@ -1,6 +1,6 @@
-import { isFailed, isStatus } from "../status/status.ts";
-import { isFields } from "../ui/values.ts";
 import { errorLine } from "./errorLine.ts";
+import { isFailed, isStatus } from "./status.ts";
+import { isFields } from "./values.ts";
 
 /** Why an action failed, read from its result. */
 export interface Fault {

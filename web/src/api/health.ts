@@ -1,5 +1,5 @@
-import { parseJson } from "../ui/json.ts";
 import type * as api from "./generated.ts";
+import { parseJson } from "./json.ts";
 import { ApiError } from "./request.ts";
 
 export type Health = api.NodeReadiness;

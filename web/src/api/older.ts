@@ -2,7 +2,7 @@
  * The same as `session.ts` and `executions.ts` for nodes that are one release older: during a rolling upgrade, requests
  * of one page reach nodes of both releases.
  */
-import { isFailed, type Status } from "../status/status.ts";
+
 import {
   conditionsOf,
   type Filter,
@@ -15,6 +15,7 @@ import {
 import { faultOf } from "./fault.ts";
 import { ApiError, request, send } from "./request.ts";
 import type { Session, User } from "./session.ts";
+import { isFailed, type Status } from "./status.ts";
 import { NO_GRAPH, taskOf, type Workflow } from "./workflow.ts";
 
 async function readUser(headers: Record<string, string> = {}): Promise<User> {

@@ -1,9 +1,9 @@
-import { isFailed } from "../status/status.ts";
-import { toJson } from "../ui/json.ts";
-import { isFields, isFile } from "../ui/values.ts";
 import type { Row, Task } from "./executions.ts";
 import { faultOf } from "./fault.ts";
 import type * as api from "./generated.ts";
+import { toJson } from "./json.ts";
+import { isFailed } from "./status.ts";
+import { isFields, isFile } from "./values.ts";
 
 /** An execution in StackStorm's form, as single requests and the event stream show it. Empty fields are absent. */
 export type RawExecution = api.Execution;

@@ -1,7 +1,6 @@
-import { parseJson, toJson } from "../ui/json.ts";
-import { isTooLong } from "../ui/numbers.ts";
-import { isFields } from "../ui/values.ts";
 import type * as api from "./generated.ts";
+import { parseJson, toJson } from "./json.ts";
+import { isTooLong } from "./numbers.ts";
 import {
   type AnyTarget,
   type Arguments,
@@ -13,6 +12,7 @@ import {
   type Route,
   type Target,
 } from "./routes.ts";
+import { isFields } from "./values.ts";
 import { reportWarnings, warningsIn } from "./warnings.ts";
 
 /** A request that failed: the server's text, or that no server answered. */

@@ -1,8 +1,8 @@
 import { randomName } from "../platform.ts";
-import { isFields } from "../ui/values.ts";
 import type * as api from "./generated.ts";
 import { ApiError, request, send } from "./request.ts";
 import type { Body } from "./routes.ts";
+import { isFields } from "./values.ts";
 
 /** One condition on a field of the event. */
 export interface Criterion {

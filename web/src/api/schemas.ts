@@ -1,5 +1,5 @@
 /** Schemas of parameters and payloads. Packs define them, so the API promises no more than an object. */
-import { isFields } from "../ui/values.ts";
+import { isFields } from "./values.ts";
 
 /** The keywords that forms use of a parameter's schema, in StackStorm's form. */
 export interface Schema {

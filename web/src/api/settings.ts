@@ -1,4 +1,4 @@
-import { parseJson, toJson } from "../ui/json.ts";
+import { parseJson, toJson } from "./json.ts";
 import { ApiError, request, send } from "./request.ts";
 
 /** A saved list of executions. */

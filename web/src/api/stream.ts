@@ -1,5 +1,5 @@
-import { parseJson } from "../ui/json.ts";
 import type * as api from "./generated.ts";
+import { parseJson } from "./json.ts";
 
 /** The data of server-sent events, by name. */
 interface Events {

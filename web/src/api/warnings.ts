@@ -1,4 +1,4 @@
-import { parseJson } from "../ui/json.ts";
+import { parseJson } from "./json.ts";
 
 let listener: ((warnings: string[]) => void) | null = null;
 

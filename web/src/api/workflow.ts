@@ -1,9 +1,9 @@
-import { isStatus, type Status } from "../status/status.ts";
 import { type Row, rowOf } from "./executions.ts";
 import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
 import * as older from "./older.ts";
 import { request, send } from "./request.ts";
+import { isStatus, type Status } from "./status.ts";
 
 /** The graph of a workflow. The designer makes one too, whose edges have no conditions. */
 export interface Graph extends Omit<api.WorkflowGraph, "edges"> {

@@ -1,6 +1,6 @@
 import { randomName } from "../platform.ts";
-import { toJson } from "../ui/json.ts";
 import type * as api from "./generated.ts";
+import { toJson } from "./json.ts";
 import { orMissing } from "./missing.ts";
 import { creatingPack, readFile } from "./packs.ts";
 import type { RawExecution } from "./raw.ts";

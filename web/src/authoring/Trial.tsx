@@ -1,15 +1,15 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useEffect, useRef } from "react";
-import { actionQuery } from "../actions/queries.ts";
 import { runAction } from "../api/actions.ts";
+import { toJson } from "../api/json.ts";
 import type { ScriptAction } from "../api/scriptActions.ts";
+import { actionQuery } from "../catalog/actions.ts";
+import { configQuery } from "../catalog/packs.ts";
 import { Preview } from "../executions/preview/Preview.tsx";
 import { runFields } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
-import { configQuery } from "../packs/queries.ts";
 import { useActionPermissions, useCanForPack } from "../permissions.ts";
-import { toJson } from "../ui/json.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { settingsOf } from "./draft.ts";
 

@@ -1,5 +1,5 @@
 /** The packages in a Python script's inline metadata (PEP 723). */
-import { toJson } from "../ui/json.ts";
+import { toJson } from "../api/json.ts";
 
 const BLOCK = /^# \/\/\/ script\n((?:#(?: .*)?\n)*?)# \/\/\/$\n?/m;
 const LIST = /^# dependencies *= *\[((?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\n#|#.*$|[ \t,])*)\].*\n/m;

@@ -1,8 +1,8 @@
 import { useEffect, useState } from "react";
+import { toJson } from "../api/json.ts";
 import type { SavedScript } from "../api/scriptActions.ts";
-import { toJson } from "../ui/json.ts";
+import { isFields } from "../api/values.ts";
 import { keep, readKept } from "../ui/kept.ts";
-import { isFields } from "../ui/values.ts";
 import { type Draft, draftOf } from "./draft.ts";
 
 interface State {

@@ -8,8 +8,8 @@ import {
   type ScriptPreview,
   updateScript,
 } from "../api/scriptActions.ts";
+import { reloadPack } from "../catalog/packs.ts";
 import { storageOf } from "../definitions/storage.ts";
-import { reloadPack } from "../packs/queries.ts";
 import { usePermissions } from "../permissions.ts";
 import { useSettled } from "../ui/useSettled.ts";
 import { actionOf, type Draft } from "./draft.ts";

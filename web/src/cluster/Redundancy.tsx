@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import type { Redundancy as Assessment } from "../api/cluster.ts";
-import type { Group } from "../status/status.ts";
+import type { Group } from "../api/status.ts";
 import { Failure } from "../ui/Notice.tsx";
 import { redundancyQuery } from "./queries.ts";
 

@@ -1,8 +1,8 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Work } from "../api/cluster.ts";
+import { STATUSES } from "../api/status.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
-import { STATUSES } from "../status/status.ts";
 import { Lasting } from "../time/Time.tsx";
 
 /** The numbers of running and queued executions, and the one that has waited longest. */

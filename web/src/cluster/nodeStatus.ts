@@ -1,5 +1,5 @@
 import type { ClusterNode, ClusterStatus } from "../api/cluster.ts";
-import type { Group } from "../status/status.ts";
+import type { Group } from "../api/status.ts";
 
 export type NodeStatus = [group: Group, label: string, detail?: string];
 

@@ -1,5 +1,6 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { type FormEvent, type ReactNode, useState } from "react";
+import { parseJson } from "../api/json.ts";
 import { deleteKey, getKey, type KeyInput, type Scope, type StoredKey, setKey } from "../api/keys.ts";
 import { usePermissions } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
@@ -8,7 +9,6 @@ import { Conflict, isOvertaken } from "../ui/Conflict.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { quote } from "../ui/commands.ts";
 import { JsonTree } from "../ui/JsonTree.tsx";
-import { parseJson } from "../ui/json.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useKeptText } from "../ui/useKeptText.ts";
 import { useSettled } from "../ui/useSettled.ts";

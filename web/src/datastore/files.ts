@@ -1,5 +1,5 @@
+import { toJson } from "../api/json.ts";
 import type { KeyInput, KeyValue, Scope } from "../api/keys.ts";
-import { toJson } from "../ui/json.ts";
 import { loadYaml } from "../ui/yaml.ts";
 
 /** An entry of a file, as `st2 key load` reads it. */

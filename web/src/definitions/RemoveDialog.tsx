@@ -1,7 +1,7 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { changeFiles } from "../api/packs.ts";
-import { reloadPack } from "../packs/queries.ts";
+import { reloadPack } from "../catalog/packs.ts";
 import { Confirm } from "../ui/Confirm.tsx";
 import { Dialog } from "../ui/Dialog.tsx";
 import { type Place, useDestination } from "./storage.ts";

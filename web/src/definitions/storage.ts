@@ -6,9 +6,9 @@ import { changeFiles, getTree, listRevisions, readFile } from "../api/packs.ts";
 import { checkPermissions } from "../api/permissions.ts";
 import { ApiError } from "../api/request.ts";
 import { reportWarnings } from "../api/warnings.ts";
-import type { PendingFile } from "../packs/FileToCommit.tsx";
-import { READ_ONLY_PACK } from "../packs/state.ts";
+import { READ_ONLY_PACK } from "../catalog/packState.ts";
 import { loadYaml } from "../ui/yaml.ts";
+import type { PendingFile } from "./FileToCommit.tsx";
 
 /** A file that Squall writes, a file that the user commits, or only the database. */
 export type Storage = "file" | "git" | "database";
@@ -66,7 +66,7 @@ export async function writeDefinition(
     if (isNew && tree?.files.some(file => file.path === path)) {
       throw new NameTakenError(`The pack ${pack} already has the file ${path}.`);
     }
-    const { withValues } = await import("../packs/withValues.ts");
+    const { withValues } = await import("./withValues.ts");
     const text = isNew ? (await loadYaml()).write(values) : withValues(await readFile(pack, path), values);
     if (storage === "git") return { pack, path, text };
     try {

@@ -2,9 +2,9 @@ import { useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { listExecutions } from "../api/executions.ts";
+import { wordFor } from "../api/status.ts";
 import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
-import { wordFor } from "../status/status.ts";
 import { clock, date } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
 

@@ -1,9 +1,9 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { type ReactNode, useEffect, useMemo, useState } from "react";
-import { actionQuery } from "../actions/queries.ts";
 import { runAction } from "../api/actions.ts";
 import { tryWorkflow } from "../api/workflows.ts";
+import { actionQuery } from "../catalog/actions.ts";
 import { parseForm, runFields, textsOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { randomName } from "../platform.ts";

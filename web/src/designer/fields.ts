@@ -1,7 +1,7 @@
+import { parseJson, toJson } from "../api/json.ts";
+import { parseNumber } from "../api/numbers.ts";
+import type { Path } from "../definitions/source.ts";
 import { type Field, type Parsed, parseField, textOf } from "../form/fields.ts";
-import { parseJson, toJson } from "../ui/json.ts";
-import { parseNumber } from "../ui/numbers.ts";
-import type { Path } from "./text/source.ts";
 
 const EXPRESSION = /<%.*%>|\{\{.*\}\}/s;
 

@@ -2,14 +2,14 @@ import { isolateHistory } from "@codemirror/commands";
 import { EditorView, type ViewUpdate } from "@codemirror/view";
 import { useQueryClient } from "@tanstack/react-query";
 import { type RefObject, useCallback, useEffect, useRef, useState } from "react";
-import { actionQuery, useLoadActions } from "../actions/queries.ts";
+import { actionQuery, useLoadActions } from "../catalog/actions.ts";
+import { type Change, EditRefused } from "../definitions/changes.ts";
+import type { Source } from "../definitions/source.ts";
 import type { Analysis } from "./analysis/analyze.ts";
 import { changesOf } from "./editor/document.ts";
 import { createEditor } from "./editor/editor.ts";
 import { suggest } from "./editor/suggest.ts";
 import type { LoadSamples } from "./expressions/useSamples.ts";
-import { type Change, EditRefused } from "./text/changes.ts";
-import type { Source } from "./text/source.ts";
 
 /** Changes the text by its syntax tree; returns `false` if that isn't possible, which the page explains. */
 export type Edit = (make: (source: Source) => Change | Change[]) => boolean;

@@ -2,8 +2,8 @@ import type { Text } from "@codemirror/state";
 import type { EditorView } from "@codemirror/view";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type RefObject, useCallback, useRef, useState } from "react";
-import { actionQuery } from "../actions/queries.ts";
 import { ChangedMeanwhile, type SavedWorkflow, saveWorkflow } from "../api/workflows.ts";
+import { actionQuery } from "../catalog/actions.ts";
 
 export interface Saving {
   saved: SavedWorkflow;

@@ -3,11 +3,9 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { getWait, type Row, type Wait } from "../api/executions.ts";
 import type { RawExecution } from "../api/raw.ts";
-import { canHideRejection, useRejection } from "../executions/useRejection.ts";
-import { runnerWaitText } from "../executions/waits.ts";
+import { groupOf, isFailed } from "../api/status.ts";
 import { Answer } from "../inquiries/Answer.tsx";
 import { useSession } from "../session.ts";
-import { groupOf, isFailed } from "../status/status.ts";
 import { exact } from "../time/format.ts";
 import { Lasting, Time } from "../time/Time.tsx";
 import { useZone } from "../time/zone.ts";
@@ -21,7 +19,9 @@ import { executionQuery, findLastSuccess } from "./queries.ts";
 import { RerunFrom } from "./RerunFrom.tsx";
 import { useItems } from "./timeline/useItems.ts";
 import { useFailure, useFault } from "./useFault.ts";
+import { canHideRejection, useRejection } from "./useRejection.ts";
 import { isCoreWait, WaitNotice } from "./WaitNotice.tsx";
+import { runnerWaitText } from "./waits.ts";
 
 interface Props {
   raw: RawExecution;

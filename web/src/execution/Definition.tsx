@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
-import { entryPointQuery } from "../actions/queries.ts";
 import { getDefinition } from "../api/definition.ts";
+import { entryPointQuery } from "../catalog/actions.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { DiffView } from "../ui/DiffView.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";

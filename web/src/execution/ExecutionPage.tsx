@@ -2,14 +2,14 @@ import { keepPreviousData, useQuery, useQueryClient } from "@tanstack/react-quer
 import { getRouteApi } from "@tanstack/react-router";
 import { type ReactNode, useEffect } from "react";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
-import { isCompleted, wordFor } from "../status/status.ts";
+import { isCompleted, wordFor } from "../api/status.ts";
 import { blockingError } from "../ui/blockingError.ts";
+import { Files } from "../ui/ExecutionFiles.tsx";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
 import { Cause } from "./Cause.tsx";
 import { Cleanup } from "./Cleanup.tsx";
 import { Detail } from "./Detail.tsx";
-import { Files } from "./Files.tsx";
 import { Head } from "./Head.tsx";
 import { executionQuery, findPath } from "./queries.ts";
 import { Tasks } from "./Tasks.tsx";

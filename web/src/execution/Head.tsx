@@ -3,10 +3,9 @@ import { Link } from "@tanstack/react-router";
 import { type ReactNode, useRef, useState } from "react";
 import { cancelExecution, changeStatus, type Row } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
-import { findWait } from "../executions/waits.ts";
+import { isCancelable, isCompleted } from "../api/status.ts";
 import { useActionPermissions, useCan, useCanEdit } from "../permissions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
-import { isCancelable, isCompleted } from "../status/status.ts";
 import { Elapsed, Time } from "../time/Time.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { Icon } from "../ui/Icon.tsx";
@@ -16,6 +15,7 @@ import { EndedBy } from "./EndedBy.tsx";
 import { HostLinks } from "./HostLinks.tsx";
 import { executionQuery } from "./queries.ts";
 import { RerunDialog } from "./RerunDialog.tsx";
+import { findWait } from "./waits.ts";
 
 interface Props {
   raw: RawExecution;

@@ -1,8 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import type { RawExecution } from "../api/raw.ts";
+import { isFields } from "../api/values.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
-import { isFields } from "../ui/values.ts";
 import { hostsOf } from "./hosts.ts";
 import { resultQuery } from "./queries.ts";
 

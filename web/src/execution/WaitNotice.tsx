@@ -1,9 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import type { Row, Wait } from "../api/executions.ts";
+import { isFields } from "../api/values.ts";
 import { clock, date } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
-import { isFields } from "../ui/values.ts";
 import { executionQuery } from "./queries.ts";
 
 export const isCoreWait = (wait: Wait): boolean => wait.reason === "time" || wait.reason === "signal";

@@ -1,6 +1,6 @@
+import { toJson } from "../api/json.ts";
 import type { RawExecution } from "../api/raw.ts";
-import { toJson } from "../ui/json.ts";
-import { isFile } from "../ui/values.ts";
+import { isFile } from "../api/values.ts";
 
 export interface Change {
   name: string;

@@ -1,5 +1,5 @@
 import type { Graph } from "../api/workflow.ts";
-import { CLEANUP_SECTIONS, type CleanupSection } from "../workflows/cleanup.ts";
+import { CLEANUP_SECTIONS, type CleanupSection } from "../catalog/cleanup.ts";
 
 /** Returns the section of each cleanup task, including those that the listed ones lead to. */
 export function cleanupTasks(graph: Graph): Map<string, CleanupSection> {

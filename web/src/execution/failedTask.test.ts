@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import type { Status } from "../api/status.ts";
 import { taskOf, type WorkflowTask } from "../api/workflow.ts";
-import type { Status } from "../status/status.ts";
 import { findFailCaller, findFailedTask } from "./failedTask.ts";
 
 /** Returns task instances in the order in which they ended. `from` is the index of the one that led there. */

@@ -1,5 +1,5 @@
+import { isFailed } from "../api/status.ts";
 import type { WorkflowTask } from "../api/workflow.ts";
-import { isFailed } from "../status/status.ts";
 
 const isFailCommand = (task: WorkflowTask): boolean => task.name === "fail" && task.executions.length === 0;
 

@@ -1,6 +1,6 @@
 import { faultOf } from "../api/fault.ts";
-import { toJson } from "../ui/json.ts";
-import { isFields } from "../ui/values.ts";
+import { toJson } from "../api/json.ts";
+import { isFields } from "../api/values.ts";
 
 export interface HostOutcome {
   name: string;

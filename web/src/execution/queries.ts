@@ -1,8 +1,8 @@
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
 import { getExecution, getResult, listExecutions, type Row } from "../api/executions.ts";
 import { rowOfExecution } from "../api/raw.ts";
+import { groupOf, isCompleted, isFailed } from "../api/status.ts";
 import { getWorkflow, mergeWorkflow, type Workflow, type WorkflowTask } from "../api/workflow.ts";
-import { groupOf, isCompleted, isFailed } from "../status/status.ts";
 import { cleanupTasks } from "./cleanupTasks.ts";
 import { findFailedTask } from "./failedTask.ts";
 import { decisiveOf } from "./timeline/tasks.ts";

@@ -1,5 +1,5 @@
 import type { RawExecution } from "../api/raw.ts";
-import { hasTableOrFile, isFields } from "../ui/values.ts";
+import { hasTableOrFile, isFields } from "../api/values.ts";
 
 /** Fields that runners add to a result, with the values that they have when all went well. */
 const ROUTINE = new Map<string, unknown>([

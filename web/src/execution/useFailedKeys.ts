@@ -1,7 +1,7 @@
 import { type QueryClient, useQueryClient } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
+import { isFailed } from "../api/status.ts";
 import type { Workflow } from "../api/workflow.ts";
-import { isFailed } from "../status/status.ts";
 import { useKeys } from "../ui/keys.ts";
 import { decisiveOf } from "./timeline/tasks.ts";
 

@@ -1,8 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
 import { getFailure, type Row } from "../api/executions.ts";
 import { type Fault, faultOf } from "../api/fault.ts";
+import { wordFor } from "../api/status.ts";
 import { useSession } from "../session.ts";
-import { wordFor } from "../status/status.ts";
 import { shortenPackPaths } from "../ui/packPaths.ts";
 import { findFailCaller } from "./failedTask.ts";
 import { resultQuery, workflowQuery } from "./queries.ts";

@@ -1,10 +1,10 @@
 import { type Query, useQueryClient } from "@tanstack/react-query";
 import { useCallback, useEffect, useRef } from "react";
 import type { Row } from "../api/executions.ts";
+import { isCompleted, type Status } from "../api/status.ts";
 import type { Workflow, WorkflowTask } from "../api/workflow.ts";
 import type { Message } from "../live/connection.ts";
 import { useLive } from "../live/live.ts";
-import { isCompleted, type Status } from "../status/status.ts";
 
 /** Queries about executions, by the first part of their keys. */
 const KINDS = ["execution", "workflow", "decisive", "result", "items"];

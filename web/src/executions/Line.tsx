@@ -9,12 +9,12 @@ import {
   useState,
 } from "react";
 import type { Row } from "../api/executions.ts";
+import { groupOf, isCompleted } from "../api/status.ts";
+import { canHideRejection, useRejection } from "../execution/useRejection.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
-import { groupOf, isCompleted } from "../status/status.ts";
 import { Elapsed, Time } from "../time/Time.tsx";
 import { CellFilter } from "./CellFilter.tsx";
 import type { Column, ColumnName } from "./columns.ts";
-import { canHideRejection, useRejection } from "./useRejection.ts";
 import { WaitReason } from "./WaitReason.tsx";
 
 interface CellsProps {

@@ -2,11 +2,11 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Row, Wait } from "../api/executions.ts";
+import { groupOf } from "../api/status.ts";
+import { findWait, ordinal, runnerWaitText } from "../execution/waits.ts";
 import { useSession } from "../session.ts";
-import { groupOf } from "../status/status.ts";
 import { useNow } from "../time/clock.ts";
 import { Time } from "../time/Time.tsx";
-import { findWait, ordinal, runnerWaitText } from "./waits.ts";
 
 /** Most executions begin within this time, in milliseconds: nobody asks what they wait for. */
 const SHORT_WAIT = 2000;

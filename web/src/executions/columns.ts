@@ -1,5 +1,5 @@
 import { useMemo, useSyncExternalStore } from "react";
-import { preference } from "../ui/preference.ts";
+import { preference } from "../preference.ts";
 
 /** Columns besides status and action, with their names. */
 export const COLUMNS = { error: "Reason", by: "Triggered by", started: "Started", took: "Duration" } as const;

@@ -1,7 +1,7 @@
 import { type Filter, listExecutions, type Page, type Row } from "../api/executions.ts";
+import { toJson } from "../api/json.ts";
 import { whenAllowed } from "../api/request.ts";
 import { csvOf } from "../ui/csv.ts";
-import { toJson } from "../ui/json.ts";
 
 export type Format = "csv" | "jsonl";
 

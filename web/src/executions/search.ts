@@ -1,6 +1,6 @@
 import type { Filter, Row } from "../api/executions.ts";
 import { DEFAULT_POOL } from "../api/pools.ts";
-import { GROUPS, type Group, isStatus, STATUSES, type Status } from "../status/status.ts";
+import { GROUPS, type Group, isStatus, STATUSES, type Status } from "../api/status.ts";
 import { clock, date, parseSpan } from "../time/format.ts";
 
 /** The list's conditions as they are in its address. */

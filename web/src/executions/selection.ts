@@ -1,7 +1,7 @@
 import type { BulkSelection } from "../api/bulk.ts";
 import type { Row } from "../api/executions.ts";
 import { cancelExecution, changeStatus, rerunExecution } from "../api/executions.ts";
-import { isCancelable, isCompleted, STATUSES } from "../status/status.ts";
+import { isCancelable, isCompleted, STATUSES } from "../api/status.ts";
 import { type ListSearch, statusesOf, toFilter } from "./search.ts";
 
 /** Most rows that are changed one by one. For more, the server does the work. */

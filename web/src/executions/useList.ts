@@ -2,10 +2,10 @@ import { keepPreviousData, useInfiniteQuery, useQueryClient } from "@tanstack/re
 import { useCallback, useEffect, useMemo, useRef, useState } from "react";
 import { isForbidden } from "../api/every.ts";
 import { listExecutions, type Row, readRows } from "../api/executions.ts";
+import { isCompleted } from "../api/status.ts";
 import type { Message } from "../live/connection.ts";
 import { useLive } from "../live/live.ts";
 import { useSession } from "../session.ts";
-import { isCompleted } from "../status/status.ts";
 import {
   applyChanges,
   catchUp,

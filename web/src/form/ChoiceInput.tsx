@@ -1,8 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
 import { type KeyboardEvent, type ReactNode, useState } from "react";
 import { type Choice, listChoices } from "../api/actions.ts";
+import { toJson } from "../api/json.ts";
 import { Icon } from "../ui/Icon.tsx";
-import { toJson } from "../ui/json.ts";
 import { hasWords } from "../ui/words.ts";
 import { Chip } from "./Chip.tsx";
 import { type Field, valuesIn } from "./fields.ts";

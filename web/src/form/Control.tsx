@@ -1,5 +1,5 @@
 import { type ReactNode, useId } from "react";
-import { isFields } from "../ui/values.ts";
+import { isFields } from "../api/values.ts";
 import { ChoiceInput } from "./ChoiceInput.tsx";
 import { DateTimeInput } from "./DateTimeInput.tsx";
 import { ExpressionInput } from "./ExpressionInput.tsx";

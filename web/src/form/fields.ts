@@ -1,11 +1,11 @@
 import type { Action } from "../api/actions.ts";
+import { parseJson, toJson } from "../api/json.ts";
+import { parseNumber } from "../api/numbers.ts";
 import { ApiError } from "../api/request.ts";
 import type { Schema, Schemas } from "../api/schemas.ts";
+import { isFields } from "../api/values.ts";
 import { parseSpan } from "../time/format.ts";
 import { MASK } from "../ui/commands.ts";
-import { parseJson, toJson } from "../ui/json.ts";
-import { parseNumber } from "../ui/numbers.ts";
-import { isFields } from "../ui/values.ts";
 
 export type Kind =
   | "text"

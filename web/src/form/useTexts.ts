@@ -1,5 +1,5 @@
 import { useEffect, useState } from "react";
-import { parseJson, toJson } from "../ui/json.ts";
+import { parseJson, toJson } from "../api/json.ts";
 import { keep, readKept } from "../ui/kept.ts";
 import { type Field, textsOf } from "./fields.ts";
 

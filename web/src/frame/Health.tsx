@@ -11,9 +11,9 @@ import {
 import { every } from "../api/every.ts";
 import { readHealth } from "../api/health.ts";
 import { isStalled } from "../api/pools.ts";
+import type { Group } from "../api/status.ts";
 import { useBrokenSince } from "../live/live.ts";
 import { usePools } from "../pools/usePools.ts";
-import type { Group } from "../status/status.ts";
 import { clock } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
 

@@ -1,8 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from "react";
-import { findActions } from "../actions/find.ts";
-import { actionsQuery } from "../actions/queries.ts";
+import { actionsQuery } from "../catalog/actions.ts";
+import { findActions } from "../catalog/find.ts";
 import { ID_START } from "../executions/search.ts";
 import { findRules } from "../rules/find.ts";
 import { rulesQuery } from "../rules/queries.ts";

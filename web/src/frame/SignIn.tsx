@@ -4,7 +4,7 @@ import { ApiError } from "../api/request.ts";
 import { address } from "../api/routes.ts";
 import { type Session, signIn } from "../api/session.ts";
 import { SessionContext, sessionQuery } from "../session.ts";
-import { Logo } from "./Logo.tsx";
+import { Logo } from "../ui/Logo.tsx";
 import "./sign-in.css";
 
 interface Credentials {

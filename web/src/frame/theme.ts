@@ -1,4 +1,4 @@
-import { preference } from "../ui/preference.ts";
+import { preference } from "../preference.ts";
 
 /** The page's colours follow the system unless a theme is chosen. */
 export const THEMES = ["system", "light", "dark"] as const;

@@ -1,11 +1,11 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Inquiry } from "../api/inquiries.ts";
-import { Files } from "../execution/Files.tsx";
 import { usePermissions } from "../permissions.ts";
 import { useTimeText } from "../time/clock.ts";
 import { duration } from "../time/format.ts";
 import { Time } from "../time/Time.tsx";
+import { Files } from "../ui/ExecutionFiles.tsx";
 import { InquiryBody } from "./Answer.tsx";
 
 /** An inquiry with its origin, its deadline and its form. */

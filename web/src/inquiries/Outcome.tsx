@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import type { Inquiry } from "../api/inquiries.ts";
+import { wordFor } from "../api/status.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
-import { wordFor } from "../status/status.ts";
 import { Time } from "../time/Time.tsx";
 
 /** How a completed inquiry ended: who decided, when and why. */

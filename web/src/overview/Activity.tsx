@@ -1,12 +1,12 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import type { Group } from "../api/status.ts";
 import { sumGroups } from "../executions/chart/bars.ts";
 import { Chart } from "../executions/chart/Chart.tsx";
 import { histogramQuery } from "../executions/chart/useHistogram.ts";
 import { statusText } from "../executions/search.ts";
 import { useSession } from "../session.ts";
-import type { Group } from "../status/status.ts";
 import { LoadState } from "./Panel.tsx";
 
 const LAST_DAY = { since: "1d" };

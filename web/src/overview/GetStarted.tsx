@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { lazy, type ReactNode, Suspense, useSyncExternalStore } from "react";
-import { actionsQuery } from "../actions/queries.ts";
-import { isScript } from "../authoring/EditScriptLink.tsx";
-import { packSetupsQuery } from "../packs/queries.ts";
-import { BUNDLED_PACKS } from "../packs/state.ts";
-import { preference } from "../ui/preference.ts";
+import { isScript } from "../actions/EditScriptLink.tsx";
+import { actionsQuery } from "../catalog/actions.ts";
+import { BUNDLED_PACKS } from "../catalog/packState.ts";
+import { packSetupsQuery } from "../catalog/packs.ts";
+import { preference } from "../preference.ts";
 
 const FirstSteps = lazy(async () => ({ default: (await import("./FirstSteps.tsx")).FirstSteps }));
 

@@ -2,7 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { useFavourites } from "../actions/favourites.ts";
 import type { RunnableAction } from "../api/generated.ts";
-import { BUNDLED_PACKS, SYSTEM_PACKS } from "../packs/state.ts";
+import { BUNDLED_PACKS, SYSTEM_PACKS } from "../catalog/packState.ts";
 import { SearchField } from "../ui/SearchField.tsx";
 import { hasWords } from "../ui/words.ts";
 

@@ -2,6 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type FormEvent, type ReactNode, useState } from "react";
 import type { IndexedPack } from "../api/packs.ts";
+import { indexQuery, packsQuery } from "../catalog/packs.ts";
 import { useCan } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
@@ -9,7 +10,6 @@ import { quote } from "../ui/commands.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { hasWords } from "../ui/words.ts";
 import { PlanButton } from "./PlanButton.tsx";
-import { indexQuery, packsQuery } from "./queries.ts";
 import { useInstallation } from "./useInstallation.ts";
 import { isNewer } from "./versions.ts";
 

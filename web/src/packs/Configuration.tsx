@@ -3,6 +3,7 @@ import { type ReactNode, useMemo, useState } from "react";
 import { changeConfig, getConfig, type PackConfig } from "../api/packs.ts";
 import { address } from "../api/routes.ts";
 import type { Schemas } from "../api/schemas.ts";
+import { configQuery, packSetupsQuery } from "../catalog/packs.ts";
 import { fieldsOf, withKeptSecrets, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { useCanForPack } from "../permissions.ts";
@@ -15,7 +16,6 @@ import { textOfValues } from "../ui/diff.ts";
 import { JsonTree } from "../ui/JsonTree.tsx";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { keptValues } from "./config.ts";
-import { configQuery, packSetupsQuery } from "./queries.ts";
 
 const SECRET_REFERENCE = `\${secret:vault:secret/jira#token}`;
 

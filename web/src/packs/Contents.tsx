@@ -1,13 +1,13 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import { useActions } from "../actions/queries.ts";
-import { usePolicies } from "../policies/queries.ts";
+import { useActions } from "../catalog/actions.ts";
+import { routesQuery } from "../catalog/packs.ts";
+import { usePolicies } from "../catalog/policies.ts";
 import { triggerTypesQuery, useRules } from "../rules/queries.ts";
 import { useSensors } from "../sensors/queries.ts";
 import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice } from "../ui/Notice.tsx";
-import { routesQuery } from "./queries.ts";
 
 /** What a pack defines, with links. */
 export function Contents({ pack }: { pack: string }): ReactNode {

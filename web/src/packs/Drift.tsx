@@ -3,8 +3,8 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { ChangedFile } from "../api/generated.ts";
 import { isUpload } from "../api/packs.ts";
+import { driftQuery, packQuery, revisionsQuery } from "../catalog/packs.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
-import { driftQuery, packQuery, revisionsQuery } from "./queries.ts";
 
 /** Returns `true` if a pack with these files had only its manifest before the edits. */
 function wasEmpty(paths: string[], edits: ChangedFile[]): boolean {

@@ -2,13 +2,13 @@ import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { type KeyboardEvent, type ReactNode, useState } from "react";
 import { changeFiles, getTree, readFile } from "../api/packs.ts";
+import { fileQuery, reloadPack } from "../catalog/packs.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Confirm } from "../ui/Confirm.tsx";
 import { Conflict, isOvertaken } from "../ui/Conflict.tsx";
 import { DiffView } from "../ui/DiffView.tsx";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useKeptText } from "../ui/useKeptText.ts";
-import { fileQuery, reloadPack } from "./queries.ts";
 
 interface Props {
   pack: string;

@@ -1,13 +1,13 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate } from "@tanstack/react-router";
 import { type FormEvent, type ReactNode, useState } from "react";
+import { READ_ONLY_PACK } from "../catalog/packState.ts";
+import { treeQuery } from "../catalog/packs.ts";
 import { useCanForPack } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { FileEditor } from "./FileEditor.tsx";
 import { type Folder, folderOf } from "./folders.ts";
-import { treeQuery } from "./queries.ts";
-import { READ_ONLY_PACK } from "./state.ts";
 
 /** The files of a pack as a tree, with the open one beside it. */
 export function Files({ pack, path }: { pack: string; path: string | undefined }): ReactNode {

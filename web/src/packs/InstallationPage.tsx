@@ -4,12 +4,13 @@ import { type ReactNode, useEffect } from "react";
 import { faultOf } from "../api/fault.ts";
 import { rollbackOf } from "../api/packs.ts";
 import { namedParameters } from "../api/raw.ts";
+import { isCompleted, isFailed } from "../api/status.ts";
+import { reloadPack } from "../catalog/packs.ts";
 import { useLog } from "../execution/log/useLog.ts";
 import { executionQuery, resultQuery } from "../execution/queries.ts";
 import { useRunEvents } from "../execution/useRunEvents.ts";
 import { useCanForPack } from "../permissions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
-import { isCompleted, isFailed } from "../status/status.ts";
 import { withoutAnsi } from "../ui/ansi.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
@@ -23,7 +24,6 @@ import {
 } from "./installed.ts";
 import { PackNodes } from "./PackNodes.tsx";
 import { PlanButton } from "./PlanButton.tsx";
-import { reloadPack } from "./queries.ts";
 import "./packs.css";
 
 const route = getRouteApi("/packs/installation/$id");

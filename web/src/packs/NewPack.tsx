@@ -1,11 +1,11 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type FormEvent, type ReactNode, useState } from "react";
 import { createPack } from "../api/packs.ts";
+import { reloadPack } from "../catalog/packs.ts";
+import { setPreferredPack } from "../catalog/preferredPack.ts";
 import { useCan } from "../permissions.ts";
 import { Dialog } from "../ui/Dialog.tsx";
 import { TextField } from "../ui/TextField.tsx";
-import { setPreferredPack } from "./preferredPack.ts";
-import { reloadPack } from "./queries.ts";
 
 interface Props {
   onCreated: (ref: string) => void;

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import { address } from "../api/routes.ts";
-import { usePackSetup } from "./queries.ts";
+import { usePackSetup } from "../catalog/packs.ts";
 import "./packs.css";
 
 /** A pack's `icon.png`, or its initial if it has none that can be shown. */

@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
+import { PACK_STATES } from "../catalog/packState.ts";
+import { packNodesQuery } from "../catalog/packs.ts";
 import { Time } from "../time/Time.tsx";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure } from "../ui/Notice.tsx";
-import { packNodesQuery } from "./queries.ts";
-import { PACK_STATES } from "./state.ts";
 
 /** Whether each node has the pack, and why not. */
 export function PackNodes({ pack }: { pack: string }): ReactNode {

@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import { packQuery, usePackSetup } from "../catalog/packs.ts";
 import { useCanForPack } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { blockingError } from "../ui/blockingError.ts";
@@ -12,7 +13,6 @@ import { Drift } from "./Drift.tsx";
 import { Files } from "./Files.tsx";
 import { PackIcon } from "./PackIcon.tsx";
 import { PackNodes } from "./PackNodes.tsx";
-import { packQuery, usePackSetup } from "./queries.ts";
 import { RemoveButton } from "./RemoveButton.tsx";
 import { Revisions } from "./Revisions.tsx";
 import { type PackView, VIEWS } from "./search.ts";

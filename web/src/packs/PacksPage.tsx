@@ -2,6 +2,8 @@ import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useRef } from "react";
 import type { PackSetup, PackState, PackSummary } from "../api/packs.ts";
+import { PACK_STATES } from "../catalog/packState.ts";
+import { indexQuery, packSetupsQuery, packStatesQuery, packsQuery } from "../catalog/packs.ts";
 import { useCan } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Icon } from "../ui/Icon.tsx";
@@ -13,8 +15,6 @@ import { hasWords } from "../ui/words.ts";
 import { Available } from "./Available.tsx";
 import { NewPackButton } from "./NewPack.tsx";
 import { PackIcon } from "./PackIcon.tsx";
-import { indexQuery, packSetupsQuery, packStatesQuery, packsQuery } from "./queries.ts";
-import { PACK_STATES } from "./state.ts";
 import { isNewer } from "./versions.ts";
 
 const route = getRouteApi("/packs");

@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { asPlanned, type Installation, isUpload, type PackPlan, planInstallation } from "../api/packs.ts";
-import type { Group } from "../status/status.ts";
+import type { Group } from "../api/status.ts";
 import { Dialog } from "../ui/Dialog.tsx";
 import { FileDifferences } from "./FileDifferences.tsx";
 import { useInstallation } from "./useInstallation.ts";

@@ -2,12 +2,12 @@ import { useMutation, useQuery } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { getDependents, removePack } from "../api/packs.ts";
+import { SYSTEM_PACKS } from "../catalog/packState.ts";
+import { preferredPack, setPreferredPack } from "../catalog/preferredPack.ts";
 import { useCanForPack } from "../permissions.ts";
 import { randomName } from "../platform.ts";
 import { Confirm } from "../ui/Confirm.tsx";
 import { Failure } from "../ui/Notice.tsx";
-import { preferredPack, setPreferredPack } from "./preferredPack.ts";
-import { SYSTEM_PACKS } from "./state.ts";
 
 /** Removes a pack, after it has named what would fail without it. */
 export function RemoveButton({ pack }: { pack: string }): ReactNode {

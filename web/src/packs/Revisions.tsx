@@ -2,13 +2,13 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { isUpload, type Revision, rollbackOf } from "../api/packs.ts";
+import { differencesQuery, revisionsQuery } from "../catalog/packs.ts";
 import { useCanForPack } from "../permissions.ts";
 import { Time } from "../time/Time.tsx";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { FileDifferences } from "./FileDifferences.tsx";
 import { PlanButton } from "./PlanButton.tsx";
-import { differencesQuery, revisionsQuery } from "./queries.ts";
 
 /** The current revision of a pack and former ones, which can come back. */
 export function Revisions({ pack, selected }: { pack: string; selected: string | undefined }): ReactNode {

@@ -1,9 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { updateOf } from "../api/packs.ts";
+import { revisionsQuery } from "../catalog/packs.ts";
 import { useCanForPack } from "../permissions.ts";
 import { PlanButton } from "./PlanButton.tsx";
-import { revisionsQuery } from "./queries.ts";
 
 /** Updates a pack from its source, if it has one that the node can fetch again. */
 export function UpdateButton({ pack }: { pack: string }): ReactNode {

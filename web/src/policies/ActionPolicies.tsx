@@ -1,10 +1,10 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import { usePolicies } from "../catalog/policies.ts";
 import { uidOf, usePermissions } from "../permissions.ts";
 import { ListLimit } from "../ui/ListLimit.tsx";
 import { covers } from "./covers.ts";
 import { describePolicy } from "./describe.ts";
-import { usePolicies } from "./queries.ts";
 
 /** The policies on an action, for its page. */
 export function ActionPolicies({ action }: { action: string }): ReactNode {

@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
+import { policyTypesQuery } from "../catalog/policies.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { PolicyForm } from "./PolicyForm.tsx";
-import { policyTypesQuery } from "./queries.ts";
 
 const route = getRouteApi("/policies/new");
 

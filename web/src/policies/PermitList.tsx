@@ -2,10 +2,10 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Permitted } from "../api/policies.ts";
+import { permitsQuery } from "../catalog/policies.ts";
 import { Lasting } from "../time/Time.tsx";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
-import { permitsQuery } from "./queries.ts";
 
 /** Which executions run under a concurrency policy, and which wait for their turn. */
 export function PermitList({ policy }: { policy: string }): ReactNode {

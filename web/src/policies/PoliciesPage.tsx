@@ -1,7 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useRef } from "react";
-import { usePacksFor } from "../packs/usePacksFor.ts";
+import { policiesQuery } from "../catalog/policies.ts";
+import { usePacksFor } from "../catalog/usePacksFor.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
@@ -10,7 +11,6 @@ import { useRowKeys } from "../ui/useRowKeys.ts";
 import { hasWords } from "../ui/words.ts";
 import { describePolicy } from "./describe.ts";
 import { PolicyTarget } from "./PolicyTarget.tsx";
-import { policiesQuery } from "./queries.ts";
 
 const route = getRouteApi("/policies");
 

@@ -1,6 +1,5 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useMemo, useState } from "react";
-import { actionsQuery } from "../actions/queries.ts";
 import {
   changePolicy,
   createPolicy,
@@ -13,6 +12,7 @@ import {
 import { ApiError } from "../api/request.ts";
 import { address } from "../api/routes.ts";
 import type { Schemas } from "../api/schemas.ts";
+import { actionsQuery } from "../catalog/actions.ts";
 import { destinationOf, keepInPack, placeOf } from "../definitions/storage.ts";
 import { fieldsOf, withLabel } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";

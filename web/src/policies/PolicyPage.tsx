@@ -2,6 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { deletePolicy, type Policy } from "../api/policies.ts";
+import { policyQuery, policyTypesQuery } from "../catalog/policies.ts";
 import { RemoveDialog } from "../definitions/RemoveDialog.tsx";
 import { uidOf, usePermissions } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
@@ -12,7 +13,6 @@ import { describePolicy } from "./describe.ts";
 import { PermitList } from "./PermitList.tsx";
 import { PolicyForm } from "./PolicyForm.tsx";
 import { PolicyTarget } from "./PolicyTarget.tsx";
-import { policyQuery, policyTypesQuery } from "./queries.ts";
 
 const route = getRouteApi("/policies/$ref");
 

@@ -1,5 +1,5 @@
 import type { Policy } from "../api/policies.ts";
-import { isFields } from "../ui/values.ts";
+import { isFields } from "../api/values.ts";
 
 const WORDS: Record<string, string> = { failure: "failure", timeout: "timeout" };
 

@@ -1,11 +1,11 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link, useNavigate } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
-import { actionQuery } from "../actions/queries.ts";
 import { useRunFields } from "../actions/useRunFields.ts";
 import type { Action } from "../api/actions.ts";
 import { type Rerun, rerunExecution, rerunRequest } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
+import { actionQuery } from "../catalog/actions.ts";
 import { executionQuery, workflowQuery } from "../execution/queries.ts";
 import { useRerunPreview } from "../execution/RerunPreview.tsx";
 import { RerunWarning, useRerunWarning } from "../execution/RerunWarning.tsx";

@@ -1,8 +1,8 @@
+import { toJson } from "../api/json.ts";
 import type { RawExecution } from "../api/raw.ts";
 import { namedParameters } from "../api/raw.ts";
 import type { Graph } from "../api/workflow.ts";
 import type { Field } from "../form/fields.ts";
-import { toJson } from "../ui/json.ts";
 
 type Values = Record<string, unknown>;
 

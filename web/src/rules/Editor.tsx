@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useMemo, useRef, useState } from "react";
-import { useNamedAction } from "../actions/queries.ts";
 import { namedParameters } from "../api/raw.ts";
 import { address } from "../api/routes.ts";
 import type { Rule, Version } from "../api/rules.ts";
+import { useNamedAction } from "../catalog/actions.ts";
 import { DestinationNote } from "../definitions/DestinationNote.tsx";
 import { placeOf, useDestination } from "../definitions/storage.ts";
 import { fieldsOf } from "../form/fields.ts";

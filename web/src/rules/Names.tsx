@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import type { Rule } from "../api/rules.ts";
-import { usePacksFor } from "../packs/usePacksFor.ts";
+import { usePacksFor } from "../catalog/usePacksFor.ts";
 
 /** Name, pack and description, and whether the rule is on. */
 export function Names({

@@ -3,7 +3,7 @@ import { getRouteApi } from "@tanstack/react-router";
 import { type ReactNode, useMemo } from "react";
 import { getTrigger } from "../api/events.ts";
 import type { Version } from "../api/rules.ts";
-import { preferredPack } from "../packs/preferredPack.ts";
+import { preferredPack } from "../catalog/preferredPack.ts";
 import { useZone } from "../time/zone.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { newRule } from "./draft.ts";

@@ -3,8 +3,7 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useMemo, useRef } from "react";
 import { TIMERS } from "../api/events.ts";
 import { type Activity, enableRule, type RuleSummary } from "../api/rules.ts";
-import { useNextTimes } from "../events/useNextTimes.ts";
-import { usePacksFor } from "../packs/usePacksFor.ts";
+import { usePacksFor } from "../catalog/usePacksFor.ts";
 import { useCan, useChangeable } from "../permissions.ts";
 import { Time, ZonedTime } from "../time/Time.tsx";
 import { ActivityBars, sum } from "../ui/ActivityBars.tsx";
@@ -20,6 +19,7 @@ import { FoundRules } from "./FoundRules.tsx";
 import { findRules, groupRules } from "./find.ts";
 import { activityQuery, rulesQuery } from "./queries.ts";
 import { scheduleOf } from "./schedule.ts";
+import { useNextTimes } from "./useNextTimes.ts";
 
 const route = getRouteApi("/rules");
 

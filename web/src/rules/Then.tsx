@@ -1,9 +1,9 @@
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useId, useMemo } from "react";
-import { useActions, useNamedAction } from "../actions/queries.ts";
 import type { Action } from "../api/actions.ts";
 import { namedParameters } from "../api/raw.ts";
 import type { Invocation } from "../api/rules.ts";
+import { useActions, useNamedAction } from "../catalog/actions.ts";
 import { fieldsOf, withKeptSecrets } from "../form/fields.ts";
 import { ParameterFields } from "../form/ParameterFields.tsx";
 import { MASK } from "../ui/commands.ts";

@@ -1,9 +1,9 @@
 import type { ReactNode } from "react";
+import { toJson } from "../api/json.ts";
 import type { Trial } from "../api/rules.ts";
 import { Time } from "../time/Time.tsx";
 import { Icon } from "../ui/Icon.tsx";
 import { JsonTree } from "../ui/JsonTree.tsx";
-import { toJson } from "../ui/json.ts";
 import { fieldOf } from "./criteria/criteria.ts";
 import { VERDICTS } from "./trials.ts";
 

@@ -1,5 +1,5 @@
 import type { Rule } from "../api/rules.ts";
-import { isFields } from "../ui/values.ts";
+import { isFields } from "../api/values.ts";
 import { missing } from "./criteria/criteria.ts";
 import { flowControlOf } from "./flow/settings.ts";
 

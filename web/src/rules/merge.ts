@@ -1,6 +1,6 @@
+import { toCanonicalJson } from "../api/json.ts";
 import type { Rule } from "../api/rules.ts";
-import { toCanonicalJson } from "../ui/json.ts";
-import { isFields } from "../ui/values.ts";
+import { isFields } from "../api/values.ts";
 
 export interface Merged {
   rule: Rule;

@@ -3,10 +3,10 @@ import { readFile } from "../api/packs.ts";
 import { namedParameters } from "../api/raw.ts";
 import { ApiError } from "../api/request.ts";
 import type { Rule } from "../api/rules.ts";
+import { isFields } from "../api/values.ts";
 import { isReference, SecretKeys } from "../definitions/secrets.ts";
 import type { Destination } from "../definitions/storage.ts";
 import { hasSecrets } from "../ui/commands.ts";
-import { isFields } from "../ui/values.ts";
 import { loadYaml } from "../ui/yaml.ts";
 import { valuesInFile, writtenPart } from "./draft.ts";
 

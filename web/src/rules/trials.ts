@@ -1,5 +1,5 @@
+import { toJson } from "../api/json.ts";
 import type { Trial } from "../api/rules.ts";
-import { toJson } from "../ui/json.ts";
 import { fieldOf } from "./criteria/criteria.ts";
 
 export const VERDICTS: Record<Trial["result"], string> = {

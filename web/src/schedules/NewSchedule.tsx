@@ -1,8 +1,8 @@
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
-import { findActions } from "../actions/find.ts";
-import { useActions } from "../actions/queries.ts";
-import { BUNDLED_PACKS } from "../packs/state.ts";
+import { useActions } from "../catalog/actions.ts";
+import { findActions } from "../catalog/find.ts";
+import { BUNDLED_PACKS } from "../catalog/packState.ts";
 import { Dialog } from "../ui/Dialog.tsx";
 import { Icon } from "../ui/Icon.tsx";
 import { TextField } from "../ui/TextField.tsx";

@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useMemo, useRef, useState } from "react";
 import type { Schedule } from "../api/schedules.ts";
-import { usePacksFor } from "../packs/usePacksFor.ts";
+import { usePacksFor } from "../catalog/usePacksFor.ts";
 import { BrakeList } from "../rules/brakes/BrakeList.tsx";
 import { useZone } from "../time/zone.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";

@@ -1,5 +1,5 @@
 import type { Schedule, ScheduledRun } from "../api/schedules.ts";
-import type { Group } from "../status/status.ts";
+import type { Group } from "../api/status.ts";
 
 type Label = [word: string, group: Group];
 

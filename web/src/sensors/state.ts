@@ -1,5 +1,5 @@
 import type { Sensor, SensorReport, SensorState } from "../api/sensors.ts";
-import type { Group } from "../status/status.ts";
+import type { Group } from "../api/status.ts";
 
 /** What a sensor's state means, with the group whose colour it has. */
 const WORDS: Record<SensorState, [Group, string]> = {

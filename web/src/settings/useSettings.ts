@@ -1,7 +1,7 @@
 import { queryOptions, useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useEffect } from "react";
 import { changeSettings, readSettings, type Settings } from "../api/settings.ts";
-import { onPreferenceChange, takePreferences } from "../ui/preference.ts";
+import { onPreferenceChange, takePreferences } from "../preference.ts";
 
 const settingsQuery = queryOptions({
   queryKey: ["settings"],

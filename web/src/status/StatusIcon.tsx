@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { groupOf, type Status, wordFor } from "./status.ts";
+import { groupOf, type Status, wordFor } from "../api/status.ts";
 import "./status.css";
 
 const disc = <circle cx="8" cy="8" r="7" fill="currentColor" stroke="none" />;

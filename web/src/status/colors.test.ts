@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { GROUPS } from "./status.ts";
+import { GROUPS } from "../api/status.ts";
 
 type Rgb = [number, number, number];
 

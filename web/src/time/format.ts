@@ -1,5 +1,5 @@
 /** Every time on the page is written by these functions. Times are milliseconds since 1970. */
-import { toJson } from "../ui/json.ts";
+import { toJson } from "../api/json.ts";
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;

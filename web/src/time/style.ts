@@ -1,5 +1,5 @@
 import { useSyncExternalStore } from "react";
-import { preference } from "../ui/preference.ts";
+import { preference } from "../preference.ts";
 import { ago, moment } from "./format.ts";
 
 /** Ways to write a point in time, with their names. */

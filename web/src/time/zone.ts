@@ -1,5 +1,5 @@
 import { useSyncExternalStore } from "react";
-import { preference } from "../ui/preference.ts";
+import { preference } from "../preference.ts";
 
 const BROWSER_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";
 

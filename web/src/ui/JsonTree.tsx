@@ -1,10 +1,10 @@
 import { type ReactNode, useState } from "react";
+import { toJson } from "../api/json.ts";
+import { isFile, pathOf } from "../api/values.ts";
 import { withoutAnsi } from "./ansi.ts";
 import { CopyButton } from "./CopyButton.tsx";
 import { FileLink } from "./FileLink.tsx";
 import { Icon } from "./Icon.tsx";
-import { toJson } from "./json.ts";
-import { isFile, pathOf } from "./values.ts";
 import "./json.css";
 
 interface Props {

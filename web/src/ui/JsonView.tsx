@@ -1,8 +1,8 @@
 import { type ReactNode, useDeferredValue, useMemo, useState } from "react";
+import { toJson } from "../api/json.ts";
+import { findValues } from "../api/values.ts";
 import { Icon } from "./Icon.tsx";
 import { JsonTree } from "./JsonTree.tsx";
-import { toJson } from "./json.ts";
-import { findValues } from "./values.ts";
 
 interface Props {
   value: unknown;

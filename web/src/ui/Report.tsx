@@ -1,10 +1,10 @@
 import { type ReactNode, useMemo, useState } from "react";
+import { cellOf, columnsOf, hasTableOrFile, isFile, isTable, type Rows } from "../api/values.ts";
 import { saveFile } from "../platform.ts";
 import { withoutAnsi } from "./ansi.ts";
 import { csvOf } from "./csv.ts";
 import { FileLink } from "./FileLink.tsx";
 import { Icon } from "./Icon.tsx";
-import { cellOf, columnsOf, hasTableOrFile, isFile, isTable, type Rows } from "./values.ts";
 import "./report.css";
 
 const PAGE = 100;

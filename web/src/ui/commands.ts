@@ -1,7 +1,7 @@
 /** Commands to copy into a shell. */
 
-import { toJson } from "./json.ts";
-import { isFile } from "./values.ts";
+import { toJson } from "../api/json.ts";
+import { isFile } from "../api/values.ts";
 
 /** What the server shows instead of a secret. */
 export const MASK = "********";

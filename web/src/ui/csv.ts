@@ -1,4 +1,4 @@
-import { toJson } from "./json.ts";
+import { toJson } from "../api/json.ts";
 
 /** Spreadsheets evaluate text that starts like this, in some locales also with the full-width characters. */
 const FORMULA = /^[\t\r\n]|^\s*[=+\-@＝＋－＠]/;

@@ -1,4 +1,4 @@
-import { toJson } from "./json.ts";
+import { toJson } from "../api/json.ts";
 
 /** A line that both texts have, or only one of them. */
 export interface DiffLine {

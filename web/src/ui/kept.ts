@@ -1,5 +1,5 @@
 /** What somebody has typed and not saved: it survives a reload, and lasts until the tab is closed. Not for secrets. */
-import { parseJson, toJson } from "./json.ts";
+import { parseJson, toJson } from "../api/json.ts";
 
 const keyOf = (name: string): string => `squall.${name}`;
 

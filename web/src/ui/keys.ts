@@ -1,5 +1,5 @@
 import { useEffect, useRef, useSyncExternalStore } from "react";
-import { preference } from "./preference.ts";
+import { preference } from "../preference.ts";
 
 /** A key of the page, with what it does in words. */
 export interface Key {

@@ -1,5 +1,5 @@
 import { useSyncExternalStore } from "react";
-import { type Preference, preference } from "./preference.ts";
+import { type Preference, preference } from "../preference.ts";
 
 /** A setting that is on or off. */
 export interface Switch {

@@ -1,8 +1,8 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import { actionsQuery } from "../actions/queries.ts";
 import { cloneAction, type StoredAction } from "../api/workflows.ts";
+import { actionsQuery } from "../catalog/actions.ts";
 import { NameDialog } from "./NameDialog.tsx";
 
 /** Copies a workflow that can't be changed into another pack. */

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
-import { preferredPack } from "../packs/preferredPack.ts";
-import { usePacksFor } from "../packs/usePacksFor.ts";
+import { preferredPack } from "../catalog/preferredPack.ts";
+import { usePacksFor } from "../catalog/usePacksFor.ts";
 import { Dialog } from "../ui/Dialog.tsx";
 
 interface Props {

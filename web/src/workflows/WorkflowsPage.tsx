@@ -1,19 +1,19 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useRef, useState } from "react";
-import { findActions } from "../actions/find.ts";
 import { LastDays } from "../actions/LastDays.tsx";
-import { actionsQuery, useActivity } from "../actions/queries.ts";
 import { createSteps, createWorkflow } from "../api/workflows.ts";
-import { FIRST_PACK, preferredPack } from "../packs/preferredPack.ts";
-import { usePacksFor } from "../packs/usePacksFor.ts";
+import { actionsQuery, useActivity } from "../catalog/actions.ts";
+import { findActions } from "../catalog/find.ts";
+import { FIRST_PACK, preferredPack } from "../catalog/preferredPack.ts";
+import { isWorkflow } from "../catalog/runners.ts";
+import { usePacksFor } from "../catalog/usePacksFor.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
 import { useRowLimit } from "../ui/useRowLimit.tsx";
 import { NameDialog } from "./NameDialog.tsx";
-import { isWorkflow } from "./runners.ts";
 import "../actions/actions.css";
 
 const route = getRouteApi("/workflows");

@@ -2,8 +2,8 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactNode, useState, useSyncExternalStore } from "react";
 import { checkPasswordLink, redeemPasswordLink } from "../../api/accounts.ts";
 import { signIn } from "../../api/session.ts";
-import { Logo } from "../../frame/Logo.tsx";
 import { forgetKept } from "../../ui/kept.ts";
+import { Logo } from "../../ui/Logo.tsx";
 import { PasswordForm } from "./PasswordForm.tsx";
 
 function onHashChange(notify: () => void): () => void {

@@ -2,8 +2,8 @@
 import type { Action } from "../../api/actions.ts";
 import { orMissing } from "../../api/missing.ts";
 import { changePolicy, createPolicy, getPolicy, type StoredPolicy } from "../../api/policies.ts";
+import type { PendingFile } from "../../definitions/FileToCommit.tsx";
 import { type Destination, NameTakenError, writeDefinition } from "../../definitions/storage.ts";
-import type { PendingFile } from "../../packs/FileToCommit.tsx";
 import { randomName } from "../../platform.ts";
 import { parseSpan } from "../../time/format.ts";
 import { APPROVAL } from "./queries.ts";

@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
+import { usePolicies } from "../../catalog/policies.ts";
 import { useCan } from "../../permissions.ts";
-import { usePolicies } from "../../policies/queries.ts";
 import { schedulesQuery } from "../../schedules/queries.ts";
 
 export const APPROVAL = "action.approval";

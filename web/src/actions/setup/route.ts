@@ -2,10 +2,10 @@
 
 import type { Route } from "../../api/notifications.ts";
 import { changeConfig, getConfig, getConfigSchema, readFile } from "../../api/packs.ts";
+import { isFields } from "../../api/values.ts";
 import { reportWarnings } from "../../api/warnings.ts";
+import type { PendingFile } from "../../definitions/FileToCommit.tsx";
 import { type Destination, writeDefinition } from "../../definitions/storage.ts";
-import type { PendingFile } from "../../packs/FileToCommit.tsx";
-import { isFields } from "../../ui/values.ts";
 import { loadYaml } from "../../ui/yaml.ts";
 
 export interface RouteSettings {

@@ -2,9 +2,9 @@ import { orMissing } from "../../api/missing.ts";
 import { namedParameters } from "../../api/raw.ts";
 import { ApiError } from "../../api/request.ts";
 import { getRule, type Rule, saveRule, tryRule, type Version } from "../../api/rules.ts";
+import type { PendingFile } from "../../definitions/FileToCommit.tsx";
 import { isReference, SecretKeys } from "../../definitions/secrets.ts";
 import { type Destination, NameTakenError, writeDefinition } from "../../definitions/storage.ts";
-import type { PendingFile } from "../../packs/FileToCommit.tsx";
 import { valuesInFile } from "../../rules/draft.ts";
 import { unmasked } from "../../rules/ruleFile.ts";
 

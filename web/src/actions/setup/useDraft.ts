@@ -1,4 +1,4 @@
-import { parseJson, toJson } from "../../ui/json.ts";
+import { parseJson, toJson } from "../../api/json.ts";
 import { useKeptText } from "../../ui/useKeptText.ts";
 
 /** Returns the values of a form. Those that were changed survive a closed dialog and a reload, until `forget` is called. */

@@ -1,6 +1,6 @@
 import type { Action } from "../../api/actions.ts";
-import { SYSTEM_PACKS } from "../../packs/state.ts";
-import { usePacksFor } from "../../packs/usePacksFor.ts";
+import { SYSTEM_PACKS } from "../../catalog/packState.ts";
+import { usePacksFor } from "../../catalog/usePacksFor.ts";
 import { uidOf, usePermissions } from "../../permissions.ts";
 
 /** Returns the packs that can hold a new rule or policy for an action, the best one first. */

@@ -1,8 +1,8 @@
-import { isFields } from "../../ui/values.ts";
-import { CLEANUP_SECTIONS, type CleanupSection } from "../../workflows/cleanup.ts";
+import { isFields } from "../../api/values.ts";
+import { CLEANUP_SECTIONS, type CleanupSection } from "../../catalog/cleanup.ts";
+import { Source } from "../../definitions/source.ts";
 import { type Dialect, dialectOf, responseFieldsOf } from "../text/conditions.ts";
 import { chainTasksOf, type Language, languageOf, mistralTasksOf } from "../text/otherLanguages.ts";
-import { Source } from "../text/source.ts";
 import { stepsOf } from "../text/steps.ts";
 import { cleanupTargets, namesIn, type Place, placeOf, type Task, tasksOf } from "../text/workflow.ts";
 import { type Drawing, draw } from "./drawing.ts";

@@ -1,5 +1,5 @@
-import { toJson } from "../../ui/json.ts";
-import { isFields } from "../../ui/values.ts";
+import { toJson } from "../../api/json.ts";
+import { isFields } from "../../api/values.ts";
 import { type ConditionSummary, delimit, type Outcome, portsOf, summarize } from "../text/conditions.ts";
 import { type Language, MISTRAL_COMMANDS } from "../text/otherLanguages.ts";
 import { COMMANDS, type Edge, edgeId, edgesOf } from "../text/workflow.ts";

@@ -1,4 +1,4 @@
-import { Source } from "../text/source.ts";
+import { Source } from "../../definitions/source.ts";
 import { type Place, placeOf } from "../text/workflow.ts";
 import { type Analysis, analyze, type Problem } from "./analyze.ts";
 import type { Drawing } from "./drawing.ts";

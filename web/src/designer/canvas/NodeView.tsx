@@ -1,5 +1,5 @@
 import { memo, type ReactNode, use } from "react";
-import { CLEANUP_LABELS } from "../../workflows/cleanup.ts";
+import { CLEANUP_LABELS } from "../../catalog/cleanup.ts";
 import type { Problem } from "../analysis/analyze.ts";
 import { type PlacedNode, PORTS } from "../analysis/layout.ts";
 import { DesignerIcon } from "../icons.tsx";

@@ -1,6 +1,6 @@
 import { EditorState, type Extension, Text } from "@codemirror/state";
-import { applyChanges, type Change, EditRefused, inOrder } from "../text/changes.ts";
-import { Source } from "../text/source.ts";
+import { applyChanges, type Change, EditRefused, inOrder } from "../../definitions/changes.ts";
+import { Source } from "../../definitions/source.ts";
 
 /** Makes `sliceDoc()` return the text with the line ends that it came with. */
 export function keepLineEnds(text: string): Extension {

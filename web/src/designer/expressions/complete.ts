@@ -1,5 +1,5 @@
-import { toJson } from "../../ui/json.ts";
-import { isFields, pathOf } from "../../ui/values.ts";
+import { toJson } from "../../api/json.ts";
+import { isFields, pathOf } from "../../api/values.ts";
 import { type Dialect, delimit } from "../text/conditions.ts";
 import type { Reference } from "./scope.ts";
 

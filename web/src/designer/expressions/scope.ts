@@ -1,5 +1,5 @@
 /** What an expression can read, depending on where it is in the workflow. */
-import { isFields } from "../../ui/values.ts";
+import { isFields } from "../../api/values.ts";
 import type { Analysis, TaskDetail } from "../analysis/analyze.ts";
 import { optionOf } from "../fields.ts";
 import { namesIn } from "../text/workflow.ts";

@@ -1,7 +1,7 @@
 import { queryOptions, useQueryClient } from "@tanstack/react-query";
-import { useLoadActions } from "../../actions/queries.ts";
 import { orMissing } from "../../api/missing.ts";
 import { evaluateExpressions } from "../../api/workflows.ts";
+import { useLoadActions } from "../../catalog/actions.ts";
 import { useStable } from "../../ui/useStable.ts";
 import type { TaskDetail } from "../analysis/analyze.ts";
 import { expressionsIn, optionOf } from "../fields.ts";

@@ -1,9 +1,9 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
-import { actionQuery } from "../../actions/queries.ts";
 import { ApiError } from "../../api/request.ts";
 import type { Schema } from "../../api/schemas.ts";
 import { saveParameters } from "../../api/workflows.ts";
+import { actionQuery } from "../../catalog/actions.ts";
 import { ParameterForm } from "../../form/ParameterForm.tsx";
 import { Dialog } from "../../ui/Dialog.tsx";
 import { Failure, Skeleton } from "../../ui/Notice.tsx";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { applyChanges } from "../text/changes.ts";
-import { Source } from "../text/source.ts";
+import { applyChanges } from "../../definitions/changes.ts";
+import { Source } from "../../definitions/source.ts";
 import { declareInput, removeInput, schemaOf, valuesOf, withSchema } from "./parameters.ts";
 
 const METADATA = `---

@@ -1,8 +1,8 @@
+import { toJson } from "../../api/json.ts";
 import type { Schema } from "../../api/schemas.ts";
+import { applyChanges, type Change } from "../../definitions/changes.ts";
+import { Source } from "../../definitions/source.ts";
 import { type Field, fieldsOf, parseField, textOf } from "../../form/fields.ts";
-import { toJson } from "../../ui/json.ts";
-import { applyChanges, type Change } from "../text/changes.ts";
-import { Source } from "../text/source.ts";
 
 /** Names in the `input` of a workflow: a list of names, or of mappings with defaults. */
 function namesIn(source: Source): string[] {

@@ -1,5 +1,5 @@
 import { type KeyboardEvent, memo, type ReactNode, use, useEffect, useMemo, useRef, useState } from "react";
-import { useActions } from "../../actions/queries.ts";
+import { useActions } from "../../catalog/actions.ts";
 import { useCan } from "../../permissions.ts";
 import { Icon } from "../../ui/Icon.tsx";
 import { Failure, Skeleton } from "../../ui/Notice.tsx";

@@ -1,13 +1,13 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
-import { actionQuery } from "../../actions/queries.ts";
+import { isFields } from "../../api/values.ts";
+import { actionQuery } from "../../catalog/actions.ts";
+import type { Path } from "../../definitions/source.ts";
 import { type Field, fieldsOf, textOf } from "../../form/fields.ts";
 import { useCanView } from "../../permissions.ts";
 import { Skeleton } from "../../ui/Notice.tsx";
-import { isFields } from "../../ui/values.ts";
 import { parseInput, parseValue, textOfInput, textOfValue } from "../fields.ts";
 import { IconButton } from "../icons.tsx";
-import type { Path } from "../text/source.ts";
 import type { FormProps } from "./form.ts";
 import { ValueField } from "./ValueField.tsx";
 

@@ -1,9 +1,9 @@
 import type { ReactNode } from "react";
+import type { Change } from "../../definitions/changes.ts";
+import type { Path, Source } from "../../definitions/source.ts";
 import { usePoolChoices } from "../../pools/usePools.ts";
 import type { TaskDetail } from "../analysis/analyze.ts";
 import { OPTIONS, type Option, optionOf, parseOption, textOfValue } from "../fields.ts";
-import type { Change } from "../text/changes.ts";
-import type { Path, Source } from "../text/source.ts";
 import type { FormProps } from "./form.ts";
 import { ValueField } from "./ValueField.tsx";
 

@@ -1,11 +1,11 @@
 import type { ReactNode } from "react";
+import { isFields } from "../../api/values.ts";
+import { EditRefused } from "../../definitions/changes.ts";
+import type { Path } from "../../definitions/source.ts";
 import { Icon } from "../../ui/Icon.tsx";
-import { isFields } from "../../ui/values.ts";
 import { parseValue, textOfValue } from "../fields.ts";
 import { IconButton } from "../icons.tsx";
-import { EditRefused } from "../text/changes.ts";
 import { delimit } from "../text/conditions.ts";
-import type { Path } from "../text/source.ts";
 import { namesIn } from "../text/workflow.ts";
 import type { FormProps } from "./form.ts";
 import { ValueField } from "./ValueField.tsx";

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { CLEANUP_LABELS, CLEANUP_SECTIONS, type CleanupSection } from "../../workflows/cleanup.ts";
+import { CLEANUP_LABELS, CLEANUP_SECTIONS, type CleanupSection } from "../../catalog/cleanup.ts";
 import type { Analysis } from "../analysis/analyze.ts";
 import { parseOption, textOfValue } from "../fields.ts";
 import { setCleanup } from "../text/operations.ts";

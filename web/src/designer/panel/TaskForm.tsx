@@ -1,6 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
-import { useActions } from "../../actions/queries.ts";
+import { useActions } from "../../catalog/actions.ts";
 import { OPTIONS, optionOf, textOfValue } from "../fields.ts";
 import { renameTask, replaceAction } from "../text/operations.ts";
 import type { FormProps } from "./form.ts";

@@ -1,9 +1,9 @@
 import { memo, type ReactNode, useId, useState } from "react";
+import type { Path } from "../../definitions/source.ts";
 import { Icon } from "../../ui/Icon.tsx";
 import { IconButton } from "../icons.tsx";
 import { conditionsOf, delimit, summarize } from "../text/conditions.ts";
 import { extendTransition, reconnect, separate } from "../text/operations.ts";
-import type { Path } from "../text/source.ts";
 import { COMMANDS, type Edge, edgeId } from "../text/workflow.ts";
 import type { FormProps } from "./form.ts";
 import { PublishFields } from "./PublishFields.tsx";

@@ -1,5 +1,5 @@
-import { findActions } from "../../actions/find.ts";
 import type { ActionSummary } from "../../api/actions.ts";
+import { findActions } from "../../catalog/find.ts";
 import { APPROVE, ASK } from "../text/conditions.ts";
 
 const COMMON = [APPROVE, "core.local", "core.remote", "core.http", "core.echo", "core.noop"];

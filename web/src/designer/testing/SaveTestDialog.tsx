@@ -2,7 +2,7 @@ import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { changeFiles, getTree } from "../../api/packs.ts";
 import { type ExportedTest, exportTest } from "../../api/workflowTests.ts";
-import { reloadPack } from "../../packs/queries.ts";
+import { reloadPack } from "../../catalog/packs.ts";
 import { CopyButton } from "../../ui/CopyButton.tsx";
 import { Dialog } from "../../ui/Dialog.tsx";
 import { Skeleton } from "../../ui/Notice.tsx";

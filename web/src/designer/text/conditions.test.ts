@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
+import { applyChanges, type Change } from "../../definitions/changes.ts";
+import { Source } from "../../definitions/source.ts";
 import { analyze } from "../analysis/analyze.ts";
-import { applyChanges, type Change } from "./changes.ts";
 import { defaultWhen, summarize } from "./conditions.ts";
 import {
   addTask,
@@ -11,7 +12,6 @@ import {
   replaceAction,
   separate,
 } from "./operations.ts";
-import { Source } from "./source.ts";
 
 const TEXT = `tasks:
   a:

@@ -1,7 +1,8 @@
 /** Conditions of transitions: those that the designer offers, and labels for any other. */
+
+import { toJson } from "../../api/json.ts";
 import { objectSchemaOf, type Schemas } from "../../api/schemas.ts";
-import { toJson } from "../../ui/json.ts";
-import { isFields, pathOf } from "../../ui/values.ts";
+import { isFields, pathOf } from "../../api/values.ts";
 
 export const ASK = "core.ask";
 export const APPROVE = "core.approve";

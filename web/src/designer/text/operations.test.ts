@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { applyChanges, type Change, EditRefused } from "./changes.ts";
+import { applyChanges, type Change, EditRefused } from "../../definitions/changes.ts";
+import { Source } from "../../definitions/source.ts";
 import { generateWorkflow } from "./generated.ts";
 import {
   addTask,
@@ -13,7 +14,6 @@ import {
   removeTask,
   renameTask,
 } from "./operations.ts";
-import { Source } from "./source.ts";
 import { edgesOf, tasksOf } from "./workflow.ts";
 
 const FOLDER = new URL("../../../../packs/examples/actions/workflows", import.meta.url).pathname;

@@ -1,7 +1,8 @@
 import { isScalar, visit } from "yaml";
-import { isFields } from "../../ui/values.ts";
-import { CLEANUP_SECTIONS, type CleanupSection } from "../../workflows/cleanup.ts";
-import { applyChanges, type Change, EditRefused, inOrder } from "./changes.ts";
+import { isFields } from "../../api/values.ts";
+import { CLEANUP_SECTIONS, type CleanupSection } from "../../catalog/cleanup.ts";
+import { applyChanges, type Change, EditRefused, inOrder } from "../../definitions/changes.ts";
+import { type Path, rangeOf, Source } from "../../definitions/source.ts";
 import {
   ANSWERED_NO,
   APPROVE,
@@ -12,7 +13,6 @@ import {
   type Outcome,
   summarize,
 } from "./conditions.ts";
-import { type Path, rangeOf, Source } from "./source.ts";
 import {
   COMMANDS,
   cleanupTargets,

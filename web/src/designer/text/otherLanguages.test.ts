@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { Source } from "../../definitions/source.ts";
 import { analyze } from "../analysis/analyze.ts";
-import { Source } from "./source.ts";
 import { placeOf } from "./workflow.ts";
 
 const FOLDER = new URL("../../../../packs/examples/actions", import.meta.url).pathname;

@@ -1,5 +1,5 @@
 import { isMap, isScalar, isSeq, type Node } from "yaml";
-import { nameOf, rangeOf, type Source } from "./source.ts";
+import { nameOf, rangeOf, type Source } from "../../definitions/source.ts";
 import { fieldOf, type Target, type Task, targetsOf } from "./workflow.ts";
 
 /** Action chains and Mistral workflows: they are drawn, but changed only in the text. */

@@ -1,7 +1,7 @@
 import { isSeq } from "yaml";
-import { isFields } from "../../ui/values.ts";
-import { CLEANUP_SECTIONS, type CleanupSection } from "../../workflows/cleanup.ts";
-import { rangeOf, type Source } from "./source.ts";
+import { isFields } from "../../api/values.ts";
+import { CLEANUP_SECTIONS, type CleanupSection } from "../../catalog/cleanup.ts";
+import { rangeOf, type Source } from "../../definitions/source.ts";
 import { fieldOf, type Task } from "./workflow.ts";
 
 /** A step, drawn as a task. */

@@ -1,7 +1,7 @@
 import { isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
-import { isFields } from "../../ui/values.ts";
-import type { CleanupSection } from "../../workflows/cleanup.ts";
-import { nameOf, rangeOf, type Source } from "./source.ts";
+import { isFields } from "../../api/values.ts";
+import type { CleanupSection } from "../../catalog/cleanup.ts";
+import { nameOf, rangeOf, type Source } from "../../definitions/source.ts";
 
 /** A place in the text. */
 export interface Place {

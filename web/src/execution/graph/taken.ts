@@ -1,5 +1,5 @@
+import { isFailed } from "../../api/status.ts";
 import type { Graph, Workflow, WorkflowTask } from "../../api/workflow.ts";
-import { isFailed } from "../../status/status.ts";
 import { transitionName } from "./layout.ts";
 
 type Edge = Graph["edges"][number];

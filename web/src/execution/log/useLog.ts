@@ -1,8 +1,8 @@
 import { useQueryClient } from "@tanstack/react-query";
 import { useCallback, useEffect, useRef, useState } from "react";
 import type { Chunk, Output, Stream } from "../../api/output.ts";
+import { isCompleted } from "../../api/status.ts";
 import { useCan } from "../../permissions.ts";
-import { isCompleted } from "../../status/status.ts";
 import { executionQuery, resultQuery } from "../queries.ts";
 import { EMPTY, type Log, LogFeed, type Place } from "./feed.ts";
 

@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import type { Row } from "../../api/executions.ts";
+import { isFailed, isStatus } from "../../api/status.ts";
 import type { WorkflowTask } from "../../api/workflow.ts";
-import { isFailed, isStatus } from "../../status/status.ts";
 import { ExecutionRow, type Shared } from "./TaskRows.tsx";
 import { type ItemGroup, useItems } from "./useItems.ts";
 

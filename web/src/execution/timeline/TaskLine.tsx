@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import type { Status } from "../../api/status.ts";
 import { StatusIcon } from "../../status/StatusIcon.tsx";
-import type { Status } from "../../status/status.ts";
 import { Elapsed } from "../../time/Time.tsx";
 import { Icon } from "../../ui/Icon.tsx";
 import { Bars } from "./Bars.tsx";

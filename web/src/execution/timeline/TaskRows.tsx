@@ -1,9 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import { memo, type ReactNode, useDeferredValue, useMemo, useState } from "react";
 import type { Row } from "../../api/executions.ts";
+import { isCompleted } from "../../api/status.ts";
 import type { WorkflowTask } from "../../api/workflow.ts";
 import { useSession } from "../../session.ts";
-import { isCompleted } from "../../status/status.ts";
 import { workflowQuery } from "../queries.ts";
 import { Items } from "./Items.tsx";
 import type { Scale } from "./scale.ts";

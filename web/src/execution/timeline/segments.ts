@@ -1,6 +1,6 @@
 import type { Row } from "../../api/executions.ts";
+import { type Group, groupOf, isCompleted } from "../../api/status.ts";
 import type { WorkflowTask } from "../../api/workflow.ts";
-import { type Group, groupOf, isCompleted } from "../../status/status.ts";
 import type { Span } from "./scale.ts";
 
 /** A part of a bar. */

@@ -1,7 +1,7 @@
 import type { Row } from "../../api/executions.ts";
+import { isFailed, type Status, wordFor } from "../../api/status.ts";
 import type { ItemCounts, Workflow, WorkflowTask } from "../../api/workflow.ts";
-import { isFailed, type Status, wordFor } from "../../status/status.ts";
-import { CLEANUP_LABELS, CLEANUP_SECTIONS } from "../../workflows/cleanup.ts";
+import { CLEANUP_LABELS, CLEANUP_SECTIONS } from "../../catalog/cleanup.ts";
 import { cleanupTasks } from "../cleanupTasks.ts";
 
 /** A row of the timeline. */

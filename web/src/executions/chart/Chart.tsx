@@ -1,7 +1,7 @@
 import { useNavigate } from "@tanstack/react-router";
 import { memo, type PointerEvent, type ReactNode, useState } from "react";
 import type { Histogram } from "../../api/executions.ts";
-import type { Group } from "../../status/status.ts";
+import type { Group } from "../../api/status.ts";
 import { clock, date } from "../../time/format.ts";
 import { useZone } from "../../time/zone.ts";
 import { Icon } from "../../ui/Icon.tsx";

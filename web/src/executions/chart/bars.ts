@@ -1,5 +1,5 @@
 import type { Histogram } from "../../api/executions.ts";
-import { type Group, groupOf, isStatus, type Status } from "../../status/status.ts";
+import { type Group, groupOf, isStatus, type Status } from "../../api/status.ts";
 
 /** From the ground up: what failed is compared best there. */
 const ORDER: Group[] = ["failed", "asking", "waiting", "active", "stopped", "done"];

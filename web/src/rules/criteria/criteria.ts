@@ -1,6 +1,6 @@
+import { parseJson, toJson } from "../../api/json.ts";
+import { parseNumber } from "../../api/numbers.ts";
 import type { Criteria, Criterion } from "../../api/rules.ts";
-import { parseJson, toJson } from "../../ui/json.ts";
-import { parseNumber } from "../../ui/numbers.ts";
 import { findOperator, type PatternKind } from "./operators.ts";
 
 /** A criterion with its field. Rules have their criteria by field; a suffix from `#` on tells those of one field apart. */

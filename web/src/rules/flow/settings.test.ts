@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Rule } from "../../api/rules.ts";
-import { withValues } from "../../packs/withValues.ts";
+import { withValues } from "../../definitions/withValues.ts";
 import { missingIn, newRule, valuesInFile, wrongShape } from "../draft.ts";
 
 const rule: Rule = {

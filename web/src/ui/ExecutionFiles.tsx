@@ -1,10 +1,10 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { listFiles, MAX_FILES } from "../api/files.ts";
-import { FileLink, FileOwner } from "../ui/FileLink.tsx";
-import { ListLimit } from "../ui/ListLimit.tsx";
-import { Failure } from "../ui/Notice.tsx";
-import { ShortList } from "../ui/ShortList.tsx";
+import { FileLink, FileOwner } from "./FileLink.tsx";
+import { ListLimit } from "./ListLimit.tsx";
+import { Failure } from "./Notice.tsx";
+import { ShortList } from "./ShortList.tsx";
 
 const GROUPS = [
   ["output", "Output files"],

@@ -17,7 +17,7 @@ import {
   type YAMLSeq,
 } from "yaml";
 import { toJS } from "yaml/util";
-import { READING, WRITING } from "../../ui/yamlOptions.ts";
+import { READING, WRITING } from "../ui/yamlOptions.ts";
 import { type Change, columnOf, EditRefused, indent, lineStart, nextLine } from "./changes.ts";
 
 /** Names and numbers that lead from the root to a value. */

@@ -2,8 +2,8 @@ import { queryOptions, useQuery, useQueryClient } from "@tanstack/react-query";
 import { type Action, type ActionSummary, getAction, listActions } from "../api/actions.ts";
 import { getEntryPoint } from "../api/definition.ts";
 import { countByAction } from "../api/executions.ts";
+import { GROUPS } from "../api/status.ts";
 import { useCan, useCanView } from "../permissions.ts";
-import { GROUPS } from "../status/status.ts";
 import type { DailyCounts } from "../ui/ActivityBars.tsx";
 import { activityOf, DAYS } from "./activity.ts";
 

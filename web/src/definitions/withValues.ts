@@ -1,6 +1,6 @@
-import { applyChanges } from "../designer/text/changes.ts";
-import { type Path, Source } from "../designer/text/source.ts";
-import { toJson } from "../ui/json.ts";
+import { toJson } from "../api/json.ts";
+import { applyChanges } from "./changes.ts";
+import { type Path, Source } from "./source.ts";
 
 type Fields = Record<string, unknown>;
 

@@ -1,8 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
-import { useActions } from "../actions/queries.ts";
 import { useCan, usePermissions } from "../permissions.ts";
-import { packSetupsQuery } from "./queries.ts";
-import { READ_ONLY_PACK } from "./state.ts";
+import { useActions } from "./actions.ts";
+import { READ_ONLY_PACK } from "./packState.ts";
+import { packSetupsQuery } from "./packs.ts";
 
 /** Returns the packs in which the user may make actions, policies or rules; none until the server has told. */
 export function usePacksFor(kind: "action" | "policy" | "rule"): string[] {

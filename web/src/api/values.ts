@@ -1,5 +1,5 @@
 /** Values as JSON has them, and expressions that lead to their parts. */
-import type { FileRef } from "../api/generated.ts";
+import type { FileRef } from "./generated.ts";
 
 /** Returns the expression for a part of the value that `path` stands for. */
 export function pathOf(path: string, key: string, isList: boolean): string {

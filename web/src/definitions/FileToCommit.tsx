@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { saveFile } from "../platform.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { Icon } from "../ui/Icon.tsx";
-import "./packs.css";
+import "./file-to-commit.css";
 
 export interface PendingFile {
   pack: string;

@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { ActionSummary } from "../api/actions.ts";
-import { BUNDLED_PACKS } from "../packs/state.ts";
+import { BUNDLED_PACKS } from "../catalog/packState.ts";
 import { useCanEdit } from "../permissions.ts";
 import { Icon } from "../ui/Icon.tsx";
 

@@ -1,4 +1,4 @@
-import type { Status } from "../api/generated.ts";
+import type { Status } from "./generated.ts";
 
 export type { Status };
 

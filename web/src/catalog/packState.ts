@@ -1,5 +1,5 @@
 import type { PackState } from "../api/packs.ts";
-import type { Group } from "../status/status.ts";
+import type { Group } from "../api/status.ts";
 
 /** Whether the nodes have a pack, in words. */
 export const PACK_STATES: Record<PackState, [Group, string]> = {
