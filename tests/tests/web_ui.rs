@@ -66,6 +66,7 @@ browser_tests! {
     rules: "rules",
     runbooks: "runbooks",
     schedules: "schedules",
+    second_week: "secondWeek",
     seeing: "seeing",
 }
 
