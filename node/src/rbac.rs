@@ -99,6 +99,7 @@ pub async fn record(store: &dyn Store) -> Result<(), StoreError> {
         resource_type: "rbac".to_owned(),
         resource: None,
         override_reason: None,
+        via: None,
         status: 200,
     };
     store.insert(&AuditEntry { id: Id::fresh(now), timestamp: now, count: 1, request_id: None, request }).await

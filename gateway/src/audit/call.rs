@@ -1,6 +1,7 @@
 //! A request as the audit log sees it.
 
 use http::StatusCode;
+use model::access::audit::Via;
 use model::{AuditEvent, AuditOutcome, AuditedRequest, Id};
 use parking_lot::Mutex;
 
@@ -26,6 +27,7 @@ struct Notes {
     resource: Option<String>,
     version: Option<String>,
     override_reason: Option<String>,
+    via: Option<Via>,
     is_deferred: bool,
     reads_secrets: bool,
 }
@@ -83,6 +85,10 @@ impl AuditedCall {
         self.notes.lock().override_reason = Some(shorten(reason));
     }
 
+    pub fn set_via(&self, via: Option<Via>) {
+        self.notes.lock().via = via;
+    }
+
     /// Notes that the request only starts an execution, which records its own outcome.
     pub fn defer_outcome(&self) {
         self.notes.lock().is_deferred = true;
@@ -127,6 +133,7 @@ impl AuditedCall {
             resource: notes.resource.clone().filter(|_| notes.user.is_some()),
             version: notes.version.clone(),
             override_reason: notes.override_reason.clone(),
+            via: notes.via,
             status: status.as_u16(),
         })
     }

@@ -142,6 +142,7 @@ mod tests {
             resource: Some("core.local".to_owned()),
             version: None,
             override_reason: None,
+            via: None,
             status: 201,
         };
         let timestamp = Timestamp::from_micros(1_700_000_000_000_000);

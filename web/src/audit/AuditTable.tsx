@@ -57,6 +57,7 @@ export function AuditTable({ entries, scroller, onEnd }: Props): ReactNode {
               <td title={`${entry.method} ${entry.route}, request ${entry.request_id ?? "unknown"}`}>
                 {describeEntry(entry)} <Resource entry={entry} />
                 {entry.version && ` ${entry.version}`}
+                {entry.via && ", through an AI assistant"}
                 {entry.override_reason && `, overriding its window: ${entry.override_reason}`}
                 {entry.count > 1 && ` (${entry.count} times)`}
               </td>

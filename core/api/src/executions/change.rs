@@ -20,6 +20,8 @@ pub struct NewExecution {
     pub callback: Option<Object>,
     /// Reason to start even if the action's window is closed. Requires `action_override_window`.
     pub override_window: Option<String>,
+    /// Marks the request in the audit log. Its parameters are never templates, and can set only what a share could.
+    pub via: Option<model::access::audit::Via>,
     /// Name of the pool that runs the action, or a template. By default that of the action or its pack.
     pub pool: Option<String>,
     /// Milliseconds before the earliest start.

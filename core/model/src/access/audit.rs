@@ -51,8 +51,19 @@ pub struct AuditedRequest {
     /// The reason that the caller gave for overriding a window.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub override_reason: Option<String>,
+    /// The intermediary that the caller has named.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub via: Option<Via>,
     /// HTTP status of the response.
     pub status: u16,
+}
+
+/// An intermediary that asks for an execution in a user's name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Via {
+    /// An AI assistant, through `st2 mcp`.
+    Mcp,
 }
 
 /// An entry of the audit log: a request, or several equal ones that followed each other at once.

@@ -72,6 +72,7 @@ pub(crate) async fn start(
     draft: Option<String>,
     secrets: SecretsQuery,
 ) -> Result<Response<Execution>> {
+    ctx.audit.set_via(body.via);
     let user = ctx.user_of(body.user)?;
     let mut context = body.context.unwrap_or_default();
     context.insert("user".to_owned(), user.as_str().into());
@@ -97,6 +98,7 @@ pub(crate) async fn start(
         pool: body.pool,
         callback: body.callback,
         id: ctx.derived_id,
+        gives_only_values: body.via.is_some(),
         draft,
         ..Call::new(&user, &body.action, body.parameters.unwrap_or_default())
     };

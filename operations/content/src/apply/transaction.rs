@@ -241,6 +241,7 @@ fn audit_entry(services: &Services, run: &ApplyRun, has_succeeded: bool) -> Audi
         resource: Some(run.name.clone()),
         version: None,
         override_reason: None,
+        via: None,
         status,
     };
     let timestamp = services.now();

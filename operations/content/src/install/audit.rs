@@ -32,6 +32,7 @@ pub async fn record<E: Endpoint>(services: &Services, user: &str, pack: &Audited
         resource: Some(shorten(&pack.name)),
         version: pack.version.as_deref().map(shorten),
         override_reason: None,
+        via: None,
         status,
     };
     let timestamp = services.now();

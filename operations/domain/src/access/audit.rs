@@ -16,6 +16,7 @@ pub fn write_line(entry: &AuditEntry) {
         resource,
         version,
         override_reason,
+        via,
         status,
     } = request;
     tracing::info!(
@@ -32,6 +33,7 @@ pub fn write_line(entry: &AuditEntry) {
         override_reason = override_reason.as_deref(),
         status,
         count,
+        via = via.map(|model::access::audit::Via::Mcp| "mcp"),
         request_id = request_id.as_deref().unwrap_or_default(),
         "audited"
     );

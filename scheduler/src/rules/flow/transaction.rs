@@ -272,6 +272,7 @@ fn audit_entry(suspension: &RuleSuspension) -> AuditEntry {
         resource_type: "rule".to_owned(),
         resource: Some(suspension.rule.clone()),
         override_reason: None,
+        via: None,
         status: 200,
     };
     AuditEntry { id: Id::fresh(suspension.since), timestamp: suspension.since, count: 1, request_id: None, request }

@@ -17,6 +17,9 @@ use crate::{Denial, Result, Services};
 
 /// Sets the team of a request: that of its action, else the one that asks for it.
 pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut ExecutionRequest) -> Result<()> {
+    if request.gives_only_values {
+        restrict_to_values(services, plan, request)?;
+    }
     let Some(rights) = services.rbac.current_rights().await? else { return Ok(()) };
     let context = &mut request.context;
     if !context.server.acting_team.is_present()
@@ -148,4 +151,21 @@ pub(super) async fn require_rerun(
         }
     }
     Err(Denial::TeamRerun { team: team.name.clone() }.into())
+}
+
+fn restrict_to_values(services: &Services, plan: &Plan, request: &mut ExecutionRequest) -> Result<()> {
+    if let Some(parameter) = reserved_parameter(plan, &request.parameters, &request.unchanged).map(str::to_owned) {
+        return Err(Denial::SharedParameter { action: request.action.clone(), parameter }.into());
+    }
+    let has_expression =
+        |value| model::has_text(value, &|text| ["{{", "{%", "<%"].iter().any(|start| text.contains(start)));
+    if services.settings.evaluate_untrusted_text && request.parameters.values().any(has_expression) {
+        return Err(crate::DomainError::Invalid(
+            "The parameters can't contain templates, because this node would evaluate them.".to_owned(),
+        ));
+    }
+    request.untrusted.parameters.extend(request.parameters.keys().cloned());
+    let caller = OwnedPrincipal::from(request.requester(services));
+    super::restricted::add_caller(plan, request, caller);
+    Ok(())
 }

@@ -32,6 +32,8 @@ pub struct Call {
     pub untrusted: UntrustedText,
     /// Secrets that an alias has put into the parameters.
     pub secrets: SecretTexts,
+    /// Set if the parameters come from an intermediary. They count as a restricted caller's, whatever the user's rights are.
+    pub gives_only_values: bool,
 }
 
 impl Call {
@@ -49,6 +51,7 @@ impl Call {
             draft: None,
             untrusted: UntrustedText::default(),
             secrets: SecretTexts::default(),
+            gives_only_values: false,
         }
     }
 
@@ -68,6 +71,7 @@ impl Call {
             draft: self.draft,
             untrusted: self.untrusted,
             secrets: self.secrets,
+            gives_only_values: self.gives_only_values,
             ..ExecutionRequest::default()
         })
     }

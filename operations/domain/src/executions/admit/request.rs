@@ -100,6 +100,8 @@ pub(crate) struct ExecutionRequest {
     pub snapshots: Vec<Arc<ResourceSnapshot>>,
     /// For a workflow: the definition that runs instead of the saved one.
     pub draft: Option<String>,
+    /// Set if the parameters come from an intermediary. They count as a restricted caller's, whatever the user's rights are.
+    pub gives_only_values: bool,
     /// Users who wrote the draft; by default the user of the request.
     pub draft_authors: Vec<OwnedPrincipal>,
     /// Texts that are masked in the execution besides its own secrets, such as those of its workflow.
