@@ -12,7 +12,7 @@ use crate::{
 /// The commands of the first level, in the order in which help lists them.
 const NAMES: &str = "run action action-alias auth login logout whoami apikey audit execution inquiry key pack policy \
                      policy-type rule route webhook timer schedule runner sensor trace trigger trigger-instance rule-enforcement \
-                     workflow service-registry user rbac role role-assignment team pool outbox apply";
+                     workflow service-registry user rbac role role-assignment team pool outbox apply mcp";
 
 /// Returns a command of the first level. Only this one is created, because creating all of them would slow each call
 /// down.
@@ -20,6 +20,7 @@ pub fn command(name: &str) -> Option<Command> {
     Some(match name {
         "run" => run_action::run_command(),
         "apply" => apply::command(),
+        "mcp" => crate::mcp::command(),
         "auth" => session::auth_command(),
         "login" => session::login_command(),
         "logout" => session::logout_command(),

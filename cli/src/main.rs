@@ -30,6 +30,7 @@ mod inquiries;
 mod inquiry_subject;
 mod keys;
 mod man;
+mod mcp;
 mod outbox;
 mod output;
 mod pack_progress;

@@ -76,6 +76,8 @@ pub struct UserOverview {
     /// The first 500 enabled actions that the caller may run, sorted by ref.
     pub actions: Vec<RunnableAction>,
     pub has_more_actions: bool,
+    /// `true` if all nodes apply `via` of new executions. Earlier releases ignore it.
+    pub supports_via: Option<bool>,
     /// The latest 10 executions that the caller has started and may view, without tasks.
     pub executions: Vec<ExecutionRow>,
     /// The oldest 20 pending inquiries that the caller may answer.

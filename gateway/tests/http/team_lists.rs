@@ -233,6 +233,7 @@ async fn overview_follows_a_role_for_one_action() {
     let actions: Vec<_> = shown["actions"].as_array().unwrap().iter().map(|action| &action["ref"]).collect();
     assert_eq!(actions, ["kiwi.run"]);
     assert_eq!((ids(&shown["executions"]), ids(&shown["inquiries"])), (vec![own.id], vec![inquiry.id]));
-    let nothing = json!({"actions": [], "has_more_actions": false, "executions": [], "inquiries": []});
+    let nothing =
+        json!({"actions": [], "has_more_actions": false, "supports_via": true, "executions": [], "inquiries": []});
     assert_eq!(get(&server, "max", "user/overview").await.json(), nothing);
 }

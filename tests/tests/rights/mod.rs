@@ -1,6 +1,7 @@
 //! Parameters, tokens and samples give no user more rights.
 
 mod answers;
+mod assistant;
 mod defaults;
 mod every_parameter;
 mod exempt_schedules;

@@ -72,6 +72,8 @@ pub struct ExecutionListQuery {
     pub sort_asc: Option<String>,
     /// With any value: newest first.
     pub sort_desc: Option<String>,
+    /// Lets a user with shares, who lacks `execution_list`, list the executions that they may view.
+    pub viewable: bool,
     /// Id of the execution after which the list continues.
     pub after: Option<String>,
     /// `row` for short rows instead of executions.

@@ -14,8 +14,8 @@ use super::search::{Search, apply_order};
 use super::{conditions, row, visibility};
 use crate::http::projection::unknown_include;
 use crate::http::{
-    ApiError, Handler, List, ListSpec, RequestContext, Response, Result, Spec, View, continue_after, list_found,
-    with_total,
+    ApiError, Handler, List, ListSpec, RequestContext, Response, Result, RouteAccess, Spec, View, continue_after,
+    list_found, with_total,
 };
 
 const LIST: ListSpec = ListSpec {
@@ -38,10 +38,13 @@ const LIST: ListSpec = ListSpec {
 };
 
 impl Handler for ListExecutions {
-    const SPEC: Spec = Spec::requires("List executions.", Permission::ExecutionList).list(&LIST);
+    const SPEC: Spec =
+        Spec::new("List executions.", RouteAccess::CheckedByHandler(Permission::ExecutionList)).list(&LIST);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ExecutionEntry>>> {
-        let query = Self::query(&ctx)?;
+        let query = Self::query(&ctx);
+        visibility::require_list(&ctx, query.as_ref().is_ok_and(|query| query.viewable))?;
+        let query = query?;
         let mut list = List::new(&ctx, &query.list, &conditions::filters(&query.conditions))?;
         let filter = FieldFilter::parse(&query.filter, &mut list)?;
         apply_order(&query, &mut list);

@@ -8,10 +8,11 @@ use model::{Execution, Key, NamePattern, Principal, Resource};
 use store::{Condition, Query as Find};
 
 use crate::api::texts;
-use crate::auth::authorization::find_target;
-use crate::http::{RequestContext, Result};
+use crate::auth::authorization::{find_target, require_global, require_usable};
+use crate::http::{RequestContext, Result, RouteAccess};
 use crate::lookup;
 
+const LIST: Permission = Permission::ExecutionList;
 const VIEW: Permission = Permission::ExecutionView;
 /// Maximum number of actions that one search finds in the history. Executions of further ones are left out.
 const MAX_ACTIONS: u64 = 10_000;
@@ -26,9 +27,23 @@ fn can_on(ctx: &RequestContext, permission: Permission, target: &Target) -> bool
     ctx.identity.can_use(permission) && ctx.identity.grants.can_on(permission, target)
 }
 
+/// Returns 403 unless the caller may list executions, or has shares and asks only for those that it may view.
+pub fn require_list(ctx: &RequestContext, only_viewable: bool) -> Result<()> {
+    if only_viewable && ctx.identity.grants.has_shares() {
+        require_usable(&ctx.identity, LIST)?;
+    } else {
+        require_global(&ctx.identity, LIST)?;
+    }
+    ctx.note_permitted(LIST);
+    Ok(())
+}
+
 /// Returns `true` if some executions may be hidden from the caller for lack of a permission.
 pub fn is_filtered(ctx: &RequestContext) -> bool {
-    (ctx.services().settings.filter_executions || ctx.scope().is_some()) && !can_on_all(ctx, VIEW)
+    let grants = &ctx.identity.grants;
+    let lists_in_part = ctx.route.spec.access == RouteAccess::CheckedByHandler(LIST)
+        && (!grants.can(LIST) || grants.scope(LIST).is_some());
+    (ctx.services().settings.filter_executions || lists_in_part || ctx.scope().is_some()) && !can_on_all(ctx, VIEW)
 }
 
 /// Returns `true` unless the filter hides a user's executions with these [governing actions](Execution::governing_actions).

@@ -24,7 +24,13 @@ impl Handler for GetUserOverview {
         actions.truncate(MAX_ACTIONS);
         let executions = latest_runs(&ctx).await?;
         let inquiries = Box::pin(inquiries::answerable(&ctx, MAX_INQUIRIES)).await?;
-        Response::json(&UserOverview { actions, has_more_actions, executions, inquiries })
+        Response::json(&UserOverview {
+            supports_via: Some(ctx.services().supports(domain::Feature::INTERMEDIARIES)),
+            actions,
+            has_more_actions,
+            executions,
+            inquiries,
+        })
     }
 }
 

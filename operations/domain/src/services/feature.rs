@@ -73,6 +73,7 @@ impl Feature {
     /// Older nodes can't parse such a timer.
     pub const REVERSED_CRONTAB_RANGES: Self = Self { name: "A reversed range in a crontab line", since: 9 };
     pub const EXEMPT_SCHEDULES: Self = Self { name: "Exempt schedules", since: 10 };
+    pub const INTERMEDIARIES: Self = Self { name: "Requests through intermediaries", since: 10 };
     pub const PARTIAL_RERUNS: Self = Self { name: "Re-runs of single items or of failed hosts", since: 10 };
     pub const KEYED_INCIDENTS: Self = Self { name: "Incidents for each key", since: 10 };
     pub const NODE_WARNINGS: Self = Self { name: "The event node of routes", since: 10 };

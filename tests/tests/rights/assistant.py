@@ -1,0 +1,90 @@
+"""Plays the assistant: assistant.py ST2 API_URL ASSISTANTS_KEY ADMINISTRATORS_KEY"""
+
+import asyncio
+import json
+import os
+import subprocess
+import sys
+from contextlib import asynccontextmanager
+
+from mcp import ClientSession, StdioServerParameters
+from mcp.client.stdio import stdio_client
+
+ST2, URL, KEY, ADMIN_KEY = sys.argv[1:]
+AWKWARD = "it's {{ 7 * 7 }} <% 1 %> $(id)"
+
+
+def environment(key, url=URL):
+    return {"HOME": os.environ["HOME"], "ST2_API_URL": url, "ST2_API_KEY": key}
+
+
+@asynccontextmanager
+async def connect(env, *options):
+    server = StdioServerParameters(command=ST2, args=["mcp", *options], env=env)
+    async with stdio_client(server) as streams, ClientSession(*streams) as session:
+        await session.initialize()
+        tools = [tool.name for tool in (await session.list_tools()).tools]
+        assert ("run_action" in tools) == bool(options), tools
+
+        async def call(tool, fails_with=None, **arguments):
+            result = (await session.call_tool(tool, arguments)).model_dump(by_alias=True)
+            text = result["content"][0]["text"]
+            assert bool(result["isError"]) == bool(fails_with) and (fails_with or "") in text, text
+            return text if fails_with else json.loads(text)
+
+        yield call
+
+
+async def result_of(call, run):
+    while "next" in run:
+        run = await call("explain_execution", id=run["id"], wait_seconds=30)
+    return run["result"]
+
+
+async def investigate(call):
+    [failed] = (await call("list_executions", status="failed", host="box", since="12h"))["executions"]
+    assert "No space left" in json.dumps((await call("explain_execution", id=failed["id"]))["failure"])
+    pieces = [await call("read_output", id=failed["id"])]
+    while pieces[0]["earlier"]:
+        pieces.insert(0, await call("read_output", id=failed["id"], earlier=pieces[0]["earlier"]))
+    assert all(len(piece["output"]) <= 16_000 for piece in pieces)
+    words = "".join(piece["output"] for piece in pieces).split()
+    assert [int(word) for word in words if word.isdigit()] == list(range(1, 20_001))
+    assert (await call("read_output", id=failed["id"], contains="9999"))["output"].split() == ["9999", "19999"]
+    await call("list_executions", since="last night", fails_with="such as 12h")
+    await call("explain_execution", execution="1", fails_with="Invalid arguments")
+    await call("run_action", action="ops.backup", fails_with="--allow")
+
+
+async def fix(call):
+    [found] = (await call("find_actions", query="free space"))["actions"]
+    assert "dir" in (await call("describe_action", action=found["action"]))["parameters"]
+    await call("run_action", action=found["action"], fails_with="dir")
+    runs = []
+    while len(runs) < 2 or "approval_url" not in runs[-1]:
+        runs.append(await call("run_action", action=found["action"], parameters={"dir": AWKWARD}))
+    assert len({run["id"] for run in runs}) == 1
+    [inquiry] = [part for part in runs[-1]["approval_url"].split("/") if len(part) == 24]
+    subprocess.run([ST2, "inquiry", "approve", inquiry], env=environment(ADMIN_KEY), check=True)
+    assert (await result_of(call, runs[-1]))["output"] == {"said": f"freed {AWKWARD}"}
+
+
+async def main():
+    async with connect(environment(KEY), "--allow", "ops.free_*") as call:
+        await investigate(call)
+        await fix(call)
+    async with connect(environment(ADMIN_KEY), "--allow", "ops.greet") as call:
+        for parameter, value in [("cmd", "id"), ("sudo", True)]:
+            await call("run_action", action="ops.greet", parameters={parameter: value}, fails_with=parameter)
+        greet = {"action": "ops.greet", "parameters": {"who": AWKWARD}}
+        await call("run_action", **greet, again_after="0" * 24, fails_with="again_after")
+        run = await call("run_action", **greet)
+        assert (await result_of(call, run))["stdout"] == AWKWARD
+        assert (await call("run_action", **greet, again_after=run["id"]))["id"] != run["id"]
+    async with connect(environment("wrong")) as call:
+        await call("find_actions", fails_with="ST2_API_KEY")
+    async with connect(environment(KEY, "http://127.0.0.1:1/api")) as call:
+        await call("find_actions", fails_with="ST2_API_URL")
+
+
+asyncio.run(asyncio.wait_for(main(), 180))
