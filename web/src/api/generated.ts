@@ -4449,6 +4449,8 @@ export interface components {
             version?: string | null;
             /** @description The reason that the caller gave for overriding a window. */
             override_reason?: string | null;
+            /** @description The intermediary that the caller has named. */
+            via?: components["schemas"]["Via"] | null;
             /**
              * Format: uint16
              * @description HTTP status of the response.
@@ -5123,6 +5125,8 @@ export interface components {
             files: components["schemas"]["TransferredFile"][];
             /** @description Edits since the installation; null if the pack has no revisions. */
             drift: components["schemas"]["ChangedFile"][] | null;
+            /** @description Sentences about the parts of the installed pack that the files don't contain. */
+            omitted?: string[];
         };
         /** @description A test that repeats an execution. Secrets are masked. */
         ExportedTest: {
@@ -5294,6 +5298,8 @@ export interface components {
             approval?: components["schemas"]["Approval"] | null;
             /** @description For an approval: the execution that it is about. Those who may decide can download its files until the decision. */
             subject?: string | null;
+            /** @description For an approval: the person who asked, or else the user whom the work runs as. */
+            requested_by?: string | null;
         };
         /** @description An entry of a list: a row with `view=row`, otherwise only the inquiry. */
         InquiryEntry: components["schemas"]["InquiryRow"] | components["schemas"]["Inquiry"];
@@ -5325,6 +5331,8 @@ export interface components {
             approval?: components["schemas"]["Approval"] | null;
             /** @description For an approval: the execution that it is about. Those who may decide can download its files until the decision. */
             subject?: string | null;
+            /** @description For an approval: the person who asked, or else the user whom the work runs as. */
+            requested_by?: string | null;
             /** @description The title of an approval, or the descriptions in the schema, as one line. */
             question: string;
             /** @description Status of the execution. */
@@ -6662,6 +6670,8 @@ export interface components {
             usual_duration_ms?: number | null;
             /** @description The last successful run took more than twice as long as usual, and at least a second longer. */
             is_slow: boolean;
+            /** @description `true` if no route reports its failures. */
+            alerts_nobody?: boolean | null;
             may_run: boolean;
             may_mute: boolean;
             may_edit: boolean;
@@ -7394,6 +7404,8 @@ export interface components {
             /** @description The first 500 enabled actions that the caller may run, sorted by ref. */
             actions: components["schemas"]["RunnableAction"][];
             has_more_actions: boolean;
+            /** @description `true` if all nodes apply `via` of new executions. Earlier releases ignore it. */
+            supports_via: boolean | null;
             /** @description The latest 10 executions that the caller has started and may view, without tasks. */
             executions: components["schemas"]["ExecutionRow"][];
             /** @description The oldest 20 pending inquiries that the caller may answer. */
@@ -7418,6 +7430,11 @@ export interface components {
          * @enum {string}
          */
         UserStatus: "active" | "invited" | "disabled" | "removed";
+        /**
+         * @description An intermediary that asks for an execution in a user's name.
+         * @enum {string}
+         */
+        Via: "mcp";
         /** @description The reason why an execution makes no progress. */
         Wait: {
             /** @description Null if the execution is running or completed. */
@@ -7950,6 +7967,7 @@ export type UserOverview = components['schemas']['UserOverview'];
 export type UserSession = components['schemas']['UserSession'];
 export type UserSource = components['schemas']['UserSource'];
 export type UserStatus = components['schemas']['UserStatus'];
+export type Via = components['schemas']['Via'];
 export type Wait = components['schemas']['Wait'];
 export type WaitReason = components['schemas']['WaitReason'];
 export type WebhookFormat = components['schemas']['WebhookFormat'];
@@ -10130,6 +10148,8 @@ export interface operations {
                 sort_asc?: string;
                 /** @description With any value: newest first. */
                 sort_desc?: string;
+                /** @description Lets a user with shares, who lacks `execution_list`, list the executions that they may view. */
+                viewable?: boolean;
                 /** @description Id of the execution after which the list continues. */
                 after?: string;
                 /** @description `row` for short rows instead of executions. */
@@ -10194,6 +10214,8 @@ export interface operations {
                     } | null;
                     /** @description Reason to start even if the action's window is closed. Requires `action_override_window`. */
                     override_window?: string | null;
+                    /** @description Marks the request in the audit log. Its parameters are never templates, and can set only what a share could. */
+                    via?: "mcp" | null;
                     /** @description Name of the pool that runs the action, or a template. By default that of the action or its pack. */
                     pool?: string | null;
                     /**
