@@ -106,10 +106,13 @@ impl Session {
         if refused.is_empty() {
             return Ok(());
         }
-        let text = format!(
-            "The mail server refused {}. Check `to`, and the setting node.mail_name if the server objects to the sender or the host name.",
-            refused.join(", ")
-        );
+        let advice = match is_temporary {
+            true => {
+                "The refusal is temporary, so Squall tries again. If it is about the host name, set node.mail_name."
+            }
+            false => "Check `to`, and the setting node.mail_name if the server objects to the sender or the host name.",
+        };
+        let text = format!("The mail server refused {}. {advice}", refused.join(", "));
         if sent_to.is_empty() {
             return Err(SendError::Unavailable(text));
         }
