@@ -12,7 +12,7 @@ use crate::{
 /// The commands of the first level, in the order in which help lists them.
 const NAMES: &str = "run action action-alias auth login logout whoami apikey audit execution inquiry key pack policy \
                      policy-type rule route webhook timer schedule runner sensor trace trigger trigger-instance rule-enforcement \
-                     workflow service-registry user rbac role role-assignment team pool outbox apply mcp";
+                     workflow service-registry user rbac role role-assignment team host ssh-key pool outbox apply mcp";
 
 /// Returns a command of the first level. Only this one is created, because creating all of them would slow each call
 /// down.
@@ -29,6 +29,8 @@ pub fn command(name: &str) -> Option<Command> {
         "rbac" => Command::group("rbac", "Turn on role-based access control, and assign roles", rbac::commands()),
         "user" => Command::group("user", "Manage users and passwords", users::commands()),
         "team" => Command::group("team", "Manage teams", teams::commands()),
+        "host" => Command::group("host", "Manage and test registered hosts", crate::hosts::commands()),
+        "ssh-key" => Command::group("ssh-key", "Manage the SSH keys of registered hosts", crate::ssh_keys::commands()),
         "outbox" => Command::group("outbox", "Manage messages that haven't arrived", outbox::commands()),
         "schedule" => Command::group("schedule", "Show and run scheduled jobs", schedules::commands()),
         "pool" => Command::group("pool", "Show pools of nodes", pools::commands()),

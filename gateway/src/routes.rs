@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 use http::Method;
 
 use crate::api::{
-    actions, aliases, apikeys, apply, audit, callbacks, chat, cluster, configs, executions, file_schemas, files,
+    actions, aliases, apikeys, apply, audit, callbacks, chat, cluster, configs, executions, file_schemas, files, hosts,
     inquiries, keys, outbox, pack_setup, packs, policies, pools, purge, rbac, root, routes, rule_enforcements,
-    rule_trials, rules, runner_types, secret_references, sensor_types, service_registry, teams, traces,
+    rule_trials, rules, runner_types, secret_references, sensor_types, service_registry, ssh_keys, teams, traces,
     trigger_instances, triggers, upgrade_review, users, webhooks, workflow_tests, workflows,
 };
 use crate::auth::{session, sign_out, sso, tokens, user_sessions};
@@ -38,6 +38,8 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         cluster::routes,
         outbox::routes,
         pools::routes,
+        hosts::routes,
+        ssh_keys::routes,
         audit::routes,
         purge::routes,
         actions::routes,
@@ -163,7 +165,7 @@ mod tests {
 
     #[test]
     fn routes_for_people_exist() {
-        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 27);
+        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 32);
         assert_eq!(ROUTES.iter().filter(|route| is_webhook(route)).count(), 1);
         let sign_ins = ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::SignIn);
         assert_eq!(sign_ins.count(), 3);

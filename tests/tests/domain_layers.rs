@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 
 /// Each folder may use those before it, and `services`, which holds the state of all.
-const LAYERS: [&str; 13] = [
+const LAYERS: [&str; 14] = [
     "storage",
     "cluster",
     "access",
     "secrets",
+    "hosts",
     "triggers",
     "datastore",
     "rendering",

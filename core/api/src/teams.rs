@@ -37,6 +37,9 @@ pub struct Team {
     #[serde(default)]
     #[schemars(with = "Vec<String>")]
     pub pools: Vec<PoolName>,
+    /// Registered hosts that the team's actions may use: `host:NAME` or `group:NAME`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
     /// Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
     #[serde(default)]
     pub uses: Vec<NamePattern>,
@@ -66,6 +69,7 @@ impl From<model::Team> for Team {
             keys,
             webhooks,
             pools,
+            hosts,
             uses,
             offers,
             os_user,
@@ -73,7 +77,21 @@ impl From<model::Team> for Team {
             operators,
             viewers,
         } = team;
-        Self { name, description, packs, keys, webhooks, pools, uses, offers, os_user, maintainers, operators, viewers }
+        Self {
+            name,
+            description,
+            packs,
+            keys,
+            webhooks,
+            pools,
+            hosts,
+            uses,
+            offers,
+            os_user,
+            maintainers,
+            operators,
+            viewers,
+        }
     }
 }
 
@@ -86,6 +104,7 @@ impl From<Team> for model::Team {
             keys,
             webhooks,
             pools,
+            hosts,
             uses,
             offers,
             os_user,
@@ -102,6 +121,7 @@ impl From<Team> for model::Team {
             keys,
             webhooks,
             pools,
+            hosts,
             uses,
             offers,
             os_user,

@@ -12,6 +12,7 @@ pub mod access;
 pub mod chat;
 pub mod cluster;
 pub mod execution;
+pub mod host;
 pub mod input;
 pub mod keyvalue;
 pub mod outbox;
@@ -54,6 +55,8 @@ pub use execution::status::Status;
 pub use execution::{
     Claim, Execution, ExternalWork, OutputChunk, OutputType, RunnerInfo, StatusChange, TriggeredBy, WorkflowRevisions,
 };
+pub use host::Host;
+pub use host::ssh_key::SshKey;
 pub use keyvalue::{KeyValue, Scope};
 pub use outbox::OutboxMessage;
 pub use pack::action::{Action, ActionAlias, RunnerType, Tag};
@@ -112,7 +115,7 @@ collections! {
     RuleKey, RuleMute, RuleBreaker, ScheduleRecord, PackOverrides, ApplyRun, AppliedManifest,
     PackUpload, PackRemoval, ResourceOrigin, DroppedAction, FormerSecrets,
     Pack, PackDeployment, PackNodeStatus, PackRevision, ConfigSchema, Config, Policy, SensorType,
-    User, Token, ApiKey, Role, RoleAssignment, GroupMapping, Team, KeyValue, WebhookSettings, WebhookDelivery,
+    User, Token, ApiKey, Role, RoleAssignment, GroupMapping, Team, Host, SshKey, KeyValue, WebhookSettings, WebhookDelivery,
     WebhookRejections, Route, route::incident::Incident,
     Execution, OutputChunk, Permit, execution::idempotency::IdempotencyRecord, ResourceSnapshot, trigger::timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, OutboxMessage, SecondFactorUse, BulkOperation,

@@ -66,6 +66,9 @@ impl Handler for SetTeam {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Team>> {
         ctx.services().require(Feature::TEAMS)?;
         let team = model::Team::from(Self::body(&ctx)?);
+        if !team.hosts.is_empty() {
+            ctx.services().require(Feature::HOSTS)?;
+        }
         if team.name != self.name {
             return Err(ApiError::bad_request("The team's name differs from the one in the path.").field("name"));
         }

@@ -205,6 +205,7 @@ async fn find(services: &Services, identity: &Identity, kind: ResourceKind, text
             Some(Target { owner: Some(key.user.clone()), ..Target::plain(key.uid.clone()) })
         }
         ResourceKind::PolicyType => Some(Target::plain(format!("policy_type:{}", text.replacen('.', ":", 1)))),
+        ResourceKind::Host => Some(Target::host(&domain::hosts::read(services, text).await?.doc)),
         ResourceKind::Webhook => Some(Target::webhook(text)),
         ResourceKind::Trace => {
             Some(Target::plain(text.parse().map_or_else(|_| "trace:".to_owned(), model::execution::trace::uid_of)))

@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use domain::secret_upkeep::protection::{Position, protect_page};
 use domain::secrets::crypto::Crypto;
 use domain::{Parts, Rbac, Services, Settings};
-use model::KeyValue;
+use model::{KeyValue, SshKey};
 use store::{Query, Store, StoreExt};
 
 use crate::layout::KEY;
@@ -41,7 +41,7 @@ pub async fn read(path: &Path) -> Result<Option<Crypto>> {
     text.map(|text| Crypto::from_key_file(&text).with_context(|| path.display().to_string())).transpose()
 }
 
-/// Returns some of the datastore's encrypted values.
+/// Returns some of the datastore's encrypted values, and some SSH keys.
 pub async fn samples(store: &dyn Store) -> Result<Vec<String>> {
     let (mut samples, mut after) = (Vec::new(), None);
     while samples.len() < MAX_SAMPLES
@@ -49,15 +49,22 @@ pub async fn samples(store: &dyn Store) -> Result<Vec<String>> {
     {
         samples.extend(page.into_iter().filter(|pair| pair.secret).map(|pair| pair.doc.value));
     }
+    let ssh_keys = store.find_all::<SshKey>(&Query::all().limit(MAX_SAMPLES as u64)).await?;
+    samples.extend(ssh_keys.into_iter().map(|stored| stored.doc.encrypted));
     Ok(samples)
 }
 
-/// Returns the names of the datastore's secrets that the key can't decrypt: all of them without a key.
+/// Returns the names of the secrets and SSH keys that the key can't decrypt: all of them without a key.
 pub async fn lost_secrets(store: &dyn Store, key: Option<&Crypto>) -> Result<Vec<String>> {
     let is_lost = |pair: &KeyValue| pair.secret && key.is_none_or(|key| key.decrypt(&pair.value).is_err());
     let (mut names, mut after) = (Vec::new(), None);
     while let Some(page) = store.next_page::<KeyValue>(Query::all().limit(500), &mut after).await? {
         names.extend(page.into_iter().map(|pair| pair.doc).filter(is_lost).map(|pair| pair.name));
+    }
+    for stored in store.find_all::<SshKey>(&Query::all()).await? {
+        if key.is_none_or(|key| key.decrypt(&stored.encrypted).is_err()) {
+            names.push(format!("the SSH key {}", stored.name));
+        }
     }
     Ok(names)
 }

@@ -7,7 +7,7 @@ use bus::ContentChanges;
 use content::{Kind, RegisterRequest};
 use domain::executions::admit::approval_policy;
 use domain::{Feature, Result, Services};
-use model::{Pack, Policy, RbacSwitch, Resource, Route, Team, User, WebhookSettings};
+use model::{Host, Pack, Policy, RbacSwitch, Resource, Route, Team, User, WebhookSettings};
 use store::{Format, Query, StoreExt};
 use tokio::time::{sleep, timeout};
 
@@ -48,8 +48,14 @@ async fn complete_packs(services: &Services) -> Result<()> {
 
 /// Waits until the data relies on a safeguard, and then raises the store's format.
 async fn keep_older_releases_out(services: &Services) {
-    let watched =
-        [RbacSwitch::COLLECTION, Team::COLLECTION, WebhookSettings::COLLECTION, Policy::COLLECTION, User::COLLECTION];
+    let watched = [
+        RbacSwitch::COLLECTION,
+        Team::COLLECTION,
+        Host::COLLECTION,
+        WebhookSettings::COLLECTION,
+        Policy::COLLECTION,
+        User::COLLECTION,
+    ];
     let mut changes = ContentChanges::new(&*services.bus, &watched.map(|collection| collection.name));
     loop {
         // An older node may have joined since.
@@ -66,7 +72,7 @@ async fn keep_older_releases_out(services: &Services) {
 /// Returns `true` if some older release would let through what the data forbids.
 async fn has_safeguards(services: &Services) -> Result<bool> {
     let (store, all) = (&services.store, Query::all());
-    for collection in [RbacSwitch::COLLECTION, Team::COLLECTION, WebhookSettings::COLLECTION] {
+    for collection in [RbacSwitch::COLLECTION, Team::COLLECTION, Host::COLLECTION, WebhookSettings::COLLECTION] {
         if store.count_up_to(collection, &all, 1).await? > 0 {
             return Ok(true);
         }

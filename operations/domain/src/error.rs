@@ -114,6 +114,10 @@ pub enum Denial {
 pub enum Missing {
     #[error("Unable to identify resource with id \"{0}\".")]
     Resource(Id),
+    #[error("Host \"{0}\" isn't registered.")]
+    Host(String),
+    #[error("There is no SSH key \"{0}\".")]
+    SshKey(String),
     #[error("The execution has been deleted.")]
     Execution,
     #[error("Trigger \"{0}\" is not registered.")]
@@ -166,6 +170,12 @@ impl From<SchemaError> for DomainError {
             Some(field) => Self::InvalidField { field, text },
             None => Self::Invalid(text),
         }
+    }
+}
+
+impl From<model::host::InvalidSetting> for DomainError {
+    fn from(error: model::host::InvalidSetting) -> Self {
+        Self::InvalidField { field: error.field.to_owned(), text: error.to_string() }
     }
 }
 

@@ -13,6 +13,7 @@ pub mod cluster;
 pub mod datastore;
 pub mod error;
 pub mod executions;
+pub mod hosts;
 pub mod outbox;
 pub mod rendering;
 pub mod routes;

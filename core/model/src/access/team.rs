@@ -67,6 +67,9 @@ pub struct Team {
     pub webhooks: Vec<NamePattern>,
     #[serde(default)]
     pub pools: Vec<PoolName>,
+    /// Selectors of the registered hosts that the team's actions may use.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
     /// Actions of packs without a team that this team may run.
     #[serde(default)]
     pub uses: Vec<NamePattern>,

@@ -77,6 +77,13 @@ impl Target {
         Self { alternatives: actions.collect(), ..first }
     }
 
+    /// Creates the target for a registered host, to which the grants on its groups apply too.
+    pub fn host(host: &model::Host) -> Self {
+        let mut all = host.selectors().map(|selector| Self::plain(selector.uid()));
+        let own = all.next().unwrap_or_default();
+        Self { alternatives: all.collect(), ..own }
+    }
+
     /// Creates the target for a datastore key of the system scope.
     pub fn system_key(name: &str) -> Self {
         Self::plain(format!("key_value_pair:st2kv.system:{name}"))

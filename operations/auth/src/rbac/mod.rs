@@ -7,6 +7,7 @@ pub mod definitions;
 pub mod direct;
 pub mod explain;
 pub mod grants;
+pub mod hosts;
 pub mod permissions;
 pub mod shares;
 pub mod stored;

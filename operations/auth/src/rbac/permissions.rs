@@ -173,6 +173,11 @@ permissions! {
         PoolList = "pool_list",
         PoolUse = "pool_use",
     }
+    Host = "host" {
+        HostView = "host_view",
+        HostUse = "host_use",
+        HostMaintain = "host_maintain",
+    }
     Audit = "audit" {
         AuditView = "audit_view",
     }
@@ -180,7 +185,8 @@ permissions! {
 
 impl ResourceKind {
     pub fn parse(name: &str) -> Option<Self> {
-        Self::ALL.iter().copied().find(|kind| kind.as_str() == name)
+        let of_group = (name == model::host::selector::GROUP_KIND).then_some(Self::Host);
+        Self::ALL.iter().copied().find(|kind| kind.as_str() == name).or(of_group)
     }
 
     /// Returns `true` if packs contain this kind of resource: a grant on the pack then applies to it.
@@ -272,7 +278,7 @@ impl Permission {
         let of_kind = self.kind().permissions().iter().copied();
         let verbs: &[&str] = match (self.kind(), self.verb()) {
             (ResourceKind::RunnerType | ResourceKind::Pack, _) => &[],
-            (ResourceKind::KeyValuePair, "view") => return of_kind.collect(),
+            (ResourceKind::KeyValuePair | ResourceKind::Host, "view") => return of_kind.collect(),
             (kind, "view") if kind.is_pack_content() => &["create", "modify", "delete", "execute", "mute", "all"],
             _ => &["all"],
         };

@@ -37,8 +37,12 @@ pub async fn protect_page(services: &Services, from: Position, fence: Option<&Fe
             let found = page::<KeyValue>(services, from.after).await?;
             let changed = found.iter().filter_map(|pair| protected_pair(services, pair)).collect();
             let page = replace(services, from, Some(Kind::Users), &found, changed, fence).await?;
-            let configs = if from.after.is_none() { protect_configs(services, fence).await? } else { 0 };
-            Ok(Page { changed: page.changed + configs, ..page })
+            let others = if from.after.is_none() {
+                protect_configs(services, fence).await? + protect_ssh_keys(services, fence).await?
+            } else {
+                0
+            };
+            Ok(Page { changed: page.changed + others, ..page })
         }
         Kind::Users => {
             let found = page::<User>(services, from.after).await?;
@@ -106,6 +110,28 @@ async fn protect_configs(services: &Services, fence: Option<&Fence>) -> Result<u
             write(services, &config, fence).await?;
             services.publish_change::<Config>(config.id);
             changed += 1;
+        }
+    }
+    Ok(changed)
+}
+
+/// Returns the number of changed keys.
+async fn protect_ssh_keys(services: &Services, fence: Option<&Fence>) -> Result<u64, StoreError> {
+    let Some(crypto) = &services.crypto else { return Ok(0) };
+    let mut changed = 0;
+    for mut key in services.store.find_all::<model::SshKey>(&Query::all()).await? {
+        if crypto.is_current(&key.encrypted) {
+            continue;
+        }
+        match crypto.decrypt(&key.encrypted).and_then(|text| crypto.encrypt(&text)) {
+            Ok(encrypted) => {
+                key.doc.encrypted = encrypted;
+                write(services, &key, fence).await?;
+                changed += 1;
+            }
+            Err(error) => {
+                tracing::warn!(key = key.name, %error, "an SSH key can't be decrypted, and is left unchanged")
+            }
         }
     }
     Ok(changed)

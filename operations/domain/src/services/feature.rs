@@ -78,6 +78,7 @@ impl Feature {
     pub const KEYED_INCIDENTS: Self = Self { name: "Incidents for each key", since: 10 };
     pub const NODE_WARNINGS: Self = Self { name: "The event node of routes", since: 10 };
     pub const GUARDED_FORMAT: Self = Self { name: "The format that keeps older releases out", since: 10 };
+    pub const HOSTS: Self = Self { name: "Registered hosts and stored SSH keys", since: 10 };
     pub const STEPS: Self = Self { name: "Workflows with steps", since: 10 };
     pub const ROUTE_BODIES: Self = Self { name: "The body of a route", since: 10 };
     pub const DAYLIGHT_SAVING: Self = Self { name: "daylight_saving", since: 10 };

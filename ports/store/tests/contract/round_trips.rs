@@ -32,7 +32,7 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
     set(
         "uid ref pack name description runner_module runner_type action action_ref runner_ref method route resource_type \
          user channel last_message token key_hash fingerprint node hostname version author source resource_ref \
-         policy_type artifact_uri entry_point key role group trigger type value data title",
+         policy_type artifact_uri entry_point key role group trigger type value data title public_key encrypted",
         &mut || format!("{}{number}", random.text()).into(),
     );
     set(

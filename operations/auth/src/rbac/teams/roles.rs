@@ -1,6 +1,7 @@
 //! The roles that stand for membership in a team, named `team:NAME:LEVEL`.
 
 use model::access::team::GROUP_PREFIX;
+use model::host::selector::Selector;
 use model::{NamePattern, PermissionGrant, Principal, Role, RoleAssignment, Team, Teams};
 
 use crate::rbac::Permission::{self, *};
@@ -61,7 +62,7 @@ impl Level {
             Self::Viewer => &[VIEW],
             Self::Operator => &[VIEW, RUN, OPERATE],
             Self::Maintainer => &[VIEW, RUN, OPERATE, USE_KEYS, MAINTAIN],
-            Self::Automation => &[VIEW, RUN, USE_KEYS],
+            Self::Automation => &[VIEW, RUN, USE_KEYS, USE_HOSTS],
         }
     }
 }
@@ -76,6 +77,7 @@ enum On {
     Keys,
     Webhooks,
     Pools,
+    Hosts,
     /// Actions outside the team's packs: harmless, used and offered ones.
     SharedActions,
     /// Runner types and policy types.
@@ -97,6 +99,7 @@ const VIEW: Rights = &[
     (On::Keys, &[KeyValuePairList]),
     (On::Webhooks, &[WebhookView]),
     (On::Pools, &[PoolList]),
+    (On::Hosts, &[HostView]),
     (On::SharedActions, &[ActionView]),
     (On::Types, &[RunnerTypeView, PolicyTypeView]),
     (On::Personal, &[ExecutionView]),
@@ -113,7 +116,14 @@ const RUN: Rights = &[
     (On::Automated, &[ExecutionStop, ExecutionRerun]),
 ];
 
-const OPERATE: Rights = &[(On::Content, &[InquiryRespond, RuleMute, TriggerAll]), (On::Automated, &[InquiryRespond])];
+const OPERATE: Rights = &[
+    (On::Content, &[InquiryRespond, RuleMute, TriggerAll]),
+    (On::Automated, &[InquiryRespond]),
+    (On::Hosts, &[HostMaintain]),
+];
+
+/// Members reach the team's hosts only through its actions.
+const USE_HOSTS: Rights = &[(On::Hosts, &[HostUse])];
 
 const USE_KEYS: Rights = &[(On::Keys, &[KeyValuePairView, KeyValuePairSet, KeyValuePairDelete])];
 
@@ -159,6 +169,7 @@ fn uids(on: On, teams: &Teams, team: &Team, user: &str) -> Vec<String> {
         On::Keys => team.keys.iter().map(|name| Target::system_key(name.as_str()).uid).collect(),
         On::Webhooks => team.webhooks.iter().map(|url| Target::webhook(url.as_str()).uid).collect(),
         On::Pools => team.pools.iter().map(model::PoolName::uid).collect(),
+        On::Hosts => team.hosts.iter().filter_map(|text| Selector::parse(text)).map(Selector::uid).collect(),
         On::SharedActions => {
             let offered = teams.iter().flat_map(|other| other.offers_to(&team.name));
             let actions = team.uses.iter().map(NamePattern::as_str).chain(offered).chain(HARMLESS_ACTIONS);

@@ -1,12 +1,13 @@
 //! Checks of teams: each by itself, and that nothing belongs to two of them.
 
 use model::access::team::{ALL_TEAMS, GROUP_PREFIX};
+use model::host::selector::Selector;
 use model::{NamePattern, PoolName, Principal, Team, Teams};
 
 use crate::rbac::DefinitionError;
 
 const MAX_TEAMS: usize = 1_000;
-/// Maximum number of a team's packs, keys, webhooks, pools, used actions and offers, each.
+/// Maximum number of a team's packs, keys, webhooks, pools, hosts, used actions and offers, each.
 const MAX_ENTRIES: usize = 100;
 /// Packs on which all teams depend, or whose actions administer the installation.
 const SHARED_PACKS: [&str; 4] = ["chatops", "core", "default", "packs"];
@@ -48,6 +49,7 @@ fn check_names(team: &Team) -> Check {
         ("keys", team.keys.len()),
         ("webhooks", team.webhooks.len()),
         ("pools", team.pools.len()),
+        ("hosts", team.hosts.len()),
         ("uses", team.uses.len()),
         ("offers", team.offers.len()),
     ];
@@ -59,6 +61,9 @@ fn check_names(team: &Team) -> Check {
     }
     if let Some(pack) = team.packs.iter().find(|pack| SHARED_PACKS.contains(&pack.as_str())) {
         return fail(team, "packs", &format!("\"{pack}\" can't belong to a team; list its actions under `uses`"));
+    }
+    if let Some(text) = team.hosts.iter().find(|text| Selector::parse(text).is_none()) {
+        return fail(team, "hosts", &format!("\"{text}\" must be host:NAME or group:NAME"));
     }
     match team.os_user.as_deref() {
         Some("root") => fail(team, "os_user", "root can read the data of all teams"),

@@ -17,6 +17,9 @@ pub async fn plan(services: &Services, manifest: &Manifest, ledger: &mut Ledger)
     let before: Teams = unlisted.values().cloned().collect();
     let listed: Vec<Team> = manifest.teams.iter().cloned().map(Team::from).collect();
     for team in &listed {
+        if !team.hosts.is_empty() {
+            services.require(domain::Feature::HOSTS)?;
+        }
         ledger.set(unlisted.remove(&team.name).map(Setting::Team), Setting::Team(team.clone()));
     }
     for resource in ledger.take_unlisted(ManagedKind::Team) {

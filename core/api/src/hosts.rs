@@ -1,0 +1,89 @@
+//! Registered hosts.
+
+pub use model::host::{Host, HostSettings};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_with::skip_serializing_none;
+
+use crate::Empty;
+use crate::endpoint::endpoints;
+
+endpoints! {
+    ListHosts: Api GET "/hosts", query: HostListQuery => Vec<Host>;
+    GetHost { name }: Api GET "/hosts/{name}" => HostDetails;
+    SetHost { name }: Api PUT "/hosts/{name}", body: HostSettings => Host;
+    DeleteHost { name }: Api DELETE "/hosts/{name}" => Empty, status: NO_CONTENT;
+    TrustHostKey { name }: Api POST "/hosts/{name}/trust", body: TrustedKey => Host;
+    StartMaintenance { name }: Api PUT "/hosts/{name}/maintenance", body: NewMaintenance => Host;
+    EndMaintenance { name }: Api DELETE "/hosts/{name}/maintenance" => Host;
+    ListHostChoices: Api GET "/host_choices", query: HostChoicesQuery => Vec<HostChoice>;
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct HostListQuery {
+    /// Only the hosts of this group.
+    pub group: Option<String>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct HostDetails {
+    #[serde(flatten)]
+    pub host: Host,
+    /// Those who have rights on the host, besides administrators. Null without RBAC, when all users have all rights.
+    pub access: Option<Vec<HostAccess>>,
+    /// The caller may start and end its maintenance.
+    pub can_maintain: bool,
+    /// The caller may test its login.
+    pub can_test: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct HostAccess {
+    pub kind: HostAccessKind,
+    pub name: String,
+    /// The selector that covers the host.
+    pub through: String,
+    /// For a team, those of its actions.
+    pub permissions: Vec<String>,
+    /// The users who have the role, or the team's maintainers and operators.
+    pub users: Vec<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum HostAccessKind {
+    Team,
+    Role,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TrustedKey {
+    /// As `ssh-keygen -l` prints it: `SHA256:…`. It replaces the host's trusted keys.
+    pub fingerprint: String,
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewMaintenance {
+    pub reason: String,
+    /// Such as `2h`. Without it, the maintenance lasts until somebody ends it.
+    pub duration: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct HostChoicesQuery {
+    /// Ref of an action, which needn't exist. If it is a team's and the caller may run it, the team's hosts are listed.
+    pub action: Option<String>,
+}
+
+/// A group or host that a run may use.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct HostChoice {
+    pub selector: String,
+    /// Number of its hosts.
+    pub hosts: usize,
+    /// Number of those that are in maintenance.
+    pub in_maintenance: usize,
+}

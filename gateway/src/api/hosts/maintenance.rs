@@ -1,0 +1,47 @@
+//! Takes hosts out of service, and puts them back.
+
+use api::hosts::{EndMaintenance, Host, NewMaintenance, StartMaintenance};
+use auth::Permission;
+use model::ConfigDuration;
+use model::host::Maintenance;
+
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
+
+const MAX_REASON_CHARS: usize = 256;
+
+async fn set(ctx: &RequestContext, name: &str, maintenance: Option<Maintenance>) -> Result<Response<Host>> {
+    let host = domain::hosts::change(ctx.services(), name, &|host| host.maintenance.clone_from(&maintenance)).await?;
+    ctx.publish_change::<Host>(host.id);
+    Response::json(&host)
+}
+
+impl Handler for StartMaintenance {
+    const SPEC: Spec = Spec::requires("Put a host into maintenance.", Permission::HostMaintain);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Host>> {
+        let NewMaintenance { reason, duration } = Self::body(&ctx)?;
+        let (reason, since) = (reason.trim().to_owned(), ctx.services().now());
+        if !(1..=MAX_REASON_CHARS).contains(&reason.chars().count()) || reason.contains(char::is_control) {
+            let fault = format!("The reason must be one line of 1 to {MAX_REASON_CHARS} characters.");
+            return Err(ApiError::bad_request(fault).field("reason"));
+        }
+        let until = match duration.map(|text| text.parse::<ConfigDuration>()) {
+            None => None,
+            Some(Ok(length)) if !length.0.is_zero() => Some(since.saturating_add(length.0)),
+            Some(_) => {
+                return Err(
+                    ApiError::bad_request("The duration must be a time such as 30m, 2h or 1d.").field("duration")
+                );
+            }
+        };
+        set(&ctx, &self.name, Some(Maintenance { reason, user: ctx.identity.user.clone(), since, until })).await
+    }
+}
+
+impl Handler for EndMaintenance {
+    const SPEC: Spec = Spec::requires("End the maintenance of a host.", Permission::HostMaintain);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Host>> {
+        set(&ctx, &self.name, None).await
+    }
+}

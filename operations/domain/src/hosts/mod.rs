@@ -1,0 +1,54 @@
+//! Registered hosts. Work reads the ones that it names from the store, so its cost doesn't depend on how many there are,
+//! and no node acts on a former address.
+
+pub mod ssh_keys;
+pub mod trust;
+
+use std::collections::BTreeMap;
+
+use model::{Host, Versioned};
+use store::{Batch, Condition, Query, StoreExt};
+
+use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
+use crate::{Missing, Result, Services};
+
+/// Number of names in one query.
+const NAMES_PER_QUERY: usize = 500;
+
+pub type HostsByName = BTreeMap<String, Host>;
+
+pub async fn read(services: &Services, name: &str) -> Result<Versioned<Host>> {
+    Ok(services.store.read(Host::derive_id(name)).await?.ok_or_else(|| Missing::Host(name.to_owned()))?)
+}
+
+pub async fn find(services: &Services, query: Query) -> Result<HostsByName> {
+    Ok(services.store.find_all::<Host>(&query).await?.into_iter().map(|host| (host.name.clone(), host.doc)).collect())
+}
+
+/// Returns those of the hosts that exist.
+pub async fn named(services: &Services, names: Vec<&str>) -> Result<HostsByName> {
+    let mut found = HostsByName::new();
+    for names in names.chunks(NAMES_PER_QUERY) {
+        let ids = names.iter().map(|name| Host::derive_id(name)).collect();
+        found.extend(find(services, Query::filter(Condition::IdIn(ids))).await?);
+    }
+    Ok(found)
+}
+
+pub async fn in_group(services: &Services, group: &str) -> Result<HostsByName> {
+    find(services, Query::filter(Condition::Has("groups", group.to_owned()))).await
+}
+
+/// Changes a host with a compare-and-set, and returns it. The caller publishes a change that caches depend on.
+pub async fn change(services: &Services, name: &str, edit: &(dyn Fn(&mut Host) + Sync)) -> Result<Host> {
+    let mut conflicts = ConflictRetries::default();
+    loop {
+        let stored = read(services, name).await?;
+        let (mut changed, mut batch) = (stored.clone(), Batch::new());
+        edit(&mut changed.doc);
+        batch.update(&changed);
+        if changed == stored || conflicts.commit(&*services.store, batch, is_overtaken).await? {
+            return Ok(changed.doc);
+        }
+    }
+}
