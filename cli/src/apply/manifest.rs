@@ -46,7 +46,7 @@ impl ListedPack {
 /// Returns the manifest that the files make together. Later files replace packs by source, and roles and teams by name.
 pub async fn load(context: &Context, paths: &[String]) -> Result<Manifest> {
     let (mut merged, mut packs, mut roles) = (Value::Null, Vec::<ListedPack>::new(), Vec::<ManifestRole>::new());
-    let mut teams = Vec::<Team>::new();
+    let (mut teams, mut ssh_keys) = (Vec::<Team>::new(), Vec::new());
     for path in paths {
         let mut document = load_file_with_texts(path, may_be_text)?;
         let file = parse(document.clone()).map_err(|error| Error::failed(format!("{path}: {error}")))?;
@@ -63,13 +63,14 @@ pub async fn load(context: &Context, paths: &[String]) -> Result<Manifest> {
         roles.extend(file.roles);
         teams.retain(|old| file.teams.iter().all(|new| new.name != old.name));
         teams.extend(file.teams);
+        ssh_keys.extend(file.ssh_keys);
         // An empty section must not erase those of earlier files.
         if let Value::Object(sections) = &mut document {
             sections.retain(|_, section| !section.is_null());
         }
         merge(&mut merged, document);
     }
-    let mut manifest = Manifest { packs: Vec::new(), roles, teams, ..parse(merged).map_err(Error::failed)? };
+    let mut manifest = Manifest { packs: Vec::new(), roles, teams, ssh_keys, ..parse(merged).map_err(Error::failed)? };
     for pack in packs {
         manifest.packs.push(pack.upload(context).await?);
     }

@@ -34,17 +34,21 @@ pub fn command() -> Command {
         flag("--strict", "Change nothing if validation finds an error in a listed pack"),
         flag("--prune", "Remove what the manifest has created and no longer lists"),
     ];
-    Command::new("apply", "Bring packs, their settings, roles and keys to the state in a manifest", args, apply)
+    Command::new("apply", "Bring packs, their settings, hosts, roles and keys to the state in a manifest", args, apply)
 }
 
 async fn apply(context: &Context) -> Result<()> {
     let default = ["squall.yaml".to_owned()];
     let paths = if context.matches.has("file") { context.matches.all("file") } else { &default };
-    let manifest = manifest::load(context, paths).await?;
+    carry_out(context, manifest::load(context, paths).await?, &paths.join(", ")).await
+}
+
+/// Shows and applies the plan, as the command's options ask. Errors name the manifest's `origin`.
+pub async fn carry_out(context: &Context, manifest: api::apply::Manifest, origin: &str) -> Result<()> {
     let strict = context.matches.has("strict").then_some(true);
     let mut input = ApplyInput { manifest, strict, prune: context.matches.has("prune"), expected_plan: None };
     let explain = |error: Error| match error {
-        Error::Http { status: 400, .. } => Error::failed(format!("{}: {}", paths.join(", "), error.fault())),
+        Error::Http { status: 400, .. } => Error::failed(format!("{origin}: {}", error.fault())),
         Error::Http { status: 404, .. } => Error::failed("The server doesn't support `st2 apply`."),
         other => other,
     };

@@ -1,5 +1,6 @@
 //! `st2 host`: manages registered hosts.
 
+mod sync;
 mod view;
 
 use api::hosts::{
@@ -43,6 +44,7 @@ pub fn commands() -> Vec<Command> {
         Command::new("set", "Add a host, or change the given settings; an empty value removes one", settings, set),
         Command::new("trust", "Replace the trusted key of a host", [name(), fingerprint], trust),
         Command::new("maintenance", "Take a host out of service, or put it back", period, maintenance),
+        sync::command(),
         Command::new("delete", "Delete a host", [name()], delete),
     ]
 }

@@ -39,6 +39,12 @@ pub struct Manifest {
     pub mappings: BTreeMap<String, Vec<String>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub teams: Vec<crate::teams::Team>,
+    /// Names of SSH keys. Missing ones are generated, and none is ever pruned.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ssh_keys: Vec<String>,
+    /// Settings of hosts, by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub hosts: BTreeMap<String, Option<crate::hosts::HostSettings>>,
 }
 
 impl Manifest {
@@ -48,7 +54,8 @@ impl Manifest {
 
     /// Returns the number of resources that the manifest lists.
     pub fn resource_count(&self) -> usize {
-        let Self { name: _, packs, configs, overrides, keys, roles, assignments, mappings, teams } = self;
+        let Self { name: _, packs, configs, overrides, keys, roles, assignments, mappings, teams, ssh_keys, hosts } =
+            self;
         let assignments: usize = assignments.values().map(|roles| roles.len().max(1)).sum();
         packs.len()
             + configs.len()
@@ -58,6 +65,8 @@ impl Manifest {
             + assignments
             + mappings.len()
             + teams.len()
+            + ssh_keys.len()
+            + hosts.len()
     }
 }
 

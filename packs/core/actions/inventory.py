@@ -8,7 +8,7 @@ import os
 import re
 import subprocess
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from st2common.runners.base_action import Action
@@ -28,7 +28,9 @@ class InventoryError(Exception):
 
 
 class Inventory(Action):
-    def run(self, pattern: str, allow_empty: bool, inventory: str | None = None) -> tuple[bool, object]:
+    def run(
+        self, pattern: str, allow_empty: bool, inventory: str | None = None, include_settings: bool = False
+    ) -> tuple[bool, object]:
         try:
             hosts = resolve(inventory, pattern)
             if not hosts and not allow_empty:
@@ -40,7 +42,10 @@ class Inventory(Action):
         for host in hosts:
             if reason := host.obstacle():
                 print(f'Host "{host.name}" has no SSH address: {reason}.', file=sys.stderr)
-        return True, {"hosts": [host.name for host in hosts], "addresses": addresses, "targets": targets}
+        result: dict[str, object] = {"hosts": [host.name for host in hosts], "addresses": addresses, "targets": targets}
+        if include_settings:
+            result["settings"] = {host.name: host.settings() for host in hosts if not host.obstacle()}
+        return True, result
 
 
 @dataclass
@@ -53,6 +58,7 @@ class Host:
     port: int | None
     remote_user: str | None
     user_error: str | None = None
+    groups: list[str] = field(default_factory=list)
 
     def address(self) -> str | None:
         """Returns `host[:port]`, or `None` if the host isn't reached over the network, such as a container."""
@@ -84,6 +90,11 @@ class Host:
         user = f"{self.remote_user}@" if self.remote_user else ""
         label = f" as {self.name}" if self.name != self.host and HOST_NAME.fullmatch(self.name) else ""
         return f"{user}{self.address()}{label}"
+
+    def settings(self) -> dict[str, object]:
+        """Returns the host's entry in a manifest."""
+        address = None if self.host == self.name else self.host
+        return {"address": address, "port": self.port, "user": self.remote_user or None, "groups": self.groups}
 
     def invalid(self, setting: str, value: object) -> InventoryError:
         return InventoryError(f'Host "{self.name}" has an invalid {setting}: {value!r}.')

@@ -17,3 +17,6 @@ parameters:
     type: boolean
     description: Succeed even if no host matches.
     default: false
+  include_settings:
+    type: boolean
+    description: Also return the address, port, user and groups of each SSH host, as "settings".

@@ -101,6 +101,8 @@ named_enum! {
         Assignment = "assignment",
         Mapping = "mapping",
         Team = "team",
+        Host = "host",
+        SshKey = "ssh_key",
     }
 }
 
@@ -129,6 +131,8 @@ pub enum Setting {
     Assignment(RoleAssignment),
     Mapping(GroupMapping),
     Team(Team),
+    Host(crate::Host),
+    SshKey(crate::SshKey),
 }
 
 /// A document before and after a change. If there are both, they have the same id.

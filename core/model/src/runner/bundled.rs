@@ -43,7 +43,11 @@ pub(super) fn find(reference: &str) -> Option<BundledAction> {
         "core.inventory" => (
             Python,
             Changes,
-            &[(AnsiblePath, &["inventory"]), (AnsiblePattern, &["pattern"]), (Value, &["allow_empty"])],
+            &[
+                (AnsiblePath, &["inventory"]),
+                (AnsiblePattern, &["pattern"]),
+                (Value, &["allow_empty", "include_settings"]),
+            ],
         ),
         "core.local" | "core.local_sudo" | "core.remote" | "core.remote_sudo" => {
             (Given, Changes, &[(Command(Posix), &["cmd"])])

@@ -17,6 +17,8 @@ macro_rules! with_document {
             Setting::Assignment($document) => $body,
             Setting::Mapping($document) => $body,
             Setting::Team($document) => $body,
+            Setting::Host($document) => $body,
+            Setting::SshKey($document) => $body,
         }
     };
 }
@@ -34,6 +36,8 @@ pub fn identity(setting: &Setting) -> (ManagedKind, String) {
         Setting::Assignment(row) => (ManagedKind::Assignment, format!("{}: {}", row.user, row.role)),
         Setting::Mapping(mapping) => (ManagedKind::Mapping, mapping.group.clone()),
         Setting::Team(team) => (ManagedKind::Team, team.name.clone()),
+        Setting::Host(host) => (ManagedKind::Host, host.name.clone()),
+        Setting::SshKey(key) => (ManagedKind::SshKey, key.name.clone()),
     }
 }
 

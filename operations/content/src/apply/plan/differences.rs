@@ -33,7 +33,12 @@ pub fn content(setting: &Setting) -> Value {
             }
             json!({"description": (!role.description.is_empty()).then_some(&role.description), "grants": grants})
         }
-        Setting::Assignment(_) => json!({}),
+        Setting::Assignment(_) | Setting::SshKey(_) => json!({}),
+        Setting::Host(host) => {
+            let mut content = json!(host.settings());
+            content["source"] = json!(host.source);
+            content
+        }
         Setting::Mapping(mapping) => json!({"roles": mapping.roles, "enabled": mapping.enabled}),
         Setting::Team(team) => {
             let mut content = json!(api::teams::Team::from(team.clone()));

@@ -3,6 +3,7 @@
 mod access;
 mod configs;
 mod differences;
+mod hosts;
 mod inventory;
 mod keys;
 mod ledger;
@@ -58,6 +59,7 @@ pub async fn prepare(context: &InstallContext, input: &ApplyInput, run: &ApplyRu
     let overrides = overrides::plan(services, manifest, &inventory, &mut ledger).await?;
     keys::plan(services, manifest, &mut ledger).await?;
     access::plan(services, manifest, &run.user, &mut ledger).await?;
+    hosts::plan(services, manifest, &teams, &mut ledger).await?;
     access::warn_of_mistakes(manifest, &inventory, &mut ledger);
     let switches = packs::plan_unlisted(services, &inventory, &overrides, &mut ledger).await?;
     let packs = Box::pin(packs::plan_staged(services, &mut inventory, &overrides, &mut request, &mut ledger)).await?;

@@ -44,12 +44,15 @@ pub async fn confine(services: &Services, name: &str, manifest: &Manifest, ledge
     let team = services.store.read::<Team>(Team::derive_id(name)).await?;
     let team = team.ok_or_else(|| DomainError::Invalid(format!("Team \"{name}\" no longer exists.")))?.doc;
     // Packs are checked once they are fetched, because only their files tell their refs.
-    let Manifest { name: _, packs: _, configs, overrides, keys, roles, assignments, mappings, teams } = manifest;
+    let Manifest { name: _, packs: _, configs, overrides, keys, roles, assignments, mappings, teams, ssh_keys, hosts } =
+        manifest;
     let sections = [
         ("roles", roles.len()),
         ("assignments", assignments.len()),
         ("mappings", mappings.len()),
         ("teams", teams.len()),
+        ("ssh_keys", ssh_keys.len()),
+        ("hosts", hosts.len()),
     ];
     if let Some((key, _)) = sections.into_iter().find(|(_, count)| *count > 0) {
         return Err(DomainError::Invalid(format!("{key}: only an administrator can apply this section")));
@@ -65,7 +68,12 @@ pub async fn confine(services: &Services, name: &str, manifest: &Manifest, ledge
     ledger.keep_on_record(|resource| match resource.kind {
         ManagedKind::Pack | ManagedKind::Config | ManagedKind::Overrides => !team.has_pack(&resource.name),
         ManagedKind::Key => !team.has_key(&resource.name),
-        ManagedKind::Role | ManagedKind::Assignment | ManagedKind::Mapping | ManagedKind::Team => true,
+        ManagedKind::Role
+        | ManagedKind::Assignment
+        | ManagedKind::Mapping
+        | ManagedKind::Team
+        | ManagedKind::Host
+        | ManagedKind::SshKey => true,
     });
     Ok(team)
 }

@@ -56,7 +56,8 @@ def settings(play: Any, host: Any) -> dict[str, object]:
     try:
         connection = str(templar.template(variables.get("ansible_connection", constants.DEFAULT_TRANSPORT)))
         address = {name: option(name) for name in OPTIONS}
-        return {"name": host.name, "connection": connection.rpartition(".")[2], **address, **user}
+        groups = sorted({group.name for group in host.get_groups()} - {"all", "ungrouped"})
+        return {"name": host.name, "groups": groups, "connection": connection.rpartition(".")[2], **address, **user}
     except AnsibleError as error:
         reason = " ".join(str(error).split())
     raise AnsibleError(f'The address of host "{host.name}" can\'t be resolved: {reason}')
