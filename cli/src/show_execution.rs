@@ -34,6 +34,13 @@ pub fn options() -> Vec<Arg> {
 /// Prints an execution in the way that the options request.
 pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapsed: &str) -> Result<()> {
     crate::wait_reason::explain(context, document).await;
+    let skipped = model::texts(document.get("skipped_hosts"));
+    if !skipped.is_empty() {
+        crate::terminal::print_warning(&format!(
+            "These hosts were out of service, and are skipped: {}",
+            skipped.join(", ")
+        ));
+    }
     let matches = &context.matches;
     let style = &context.style;
     if let Some(key) = matches.one("key") {

@@ -85,7 +85,7 @@ fn jinja(expression: String) -> String {
     format!("{{{{ {expression} }}}}")
 }
 
-const FILTERS: &str = "abs attr basename batch capitalize center count default dictsort dirname escape filesizeformat \
+const FILTERS: &str = "abs attr basename batch capitalize center count default dictsort dirname host_name escape filesizeformat \
     first float forceescape format from_json_string from_yaml_string groupby indent int items join json json_escape \
     jsonpath_query last length list lower map max min pprint random regex_match regex_replace regex_search \
     regex_substring reject rejectattr replace reverse round safe select selectattr shell_quote shell_words slice sort \

@@ -234,6 +234,14 @@ impl UserRights for Access {
         Ok(self.grants_of(principal).await?.can_on(Permission::PoolUse, &Target::plain(pool.uid())))
     }
 
+    async fn can_use_host(&self, principal: Principal<'_>, host: &model::Host) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.can_on(Permission::HostUse, &Target::host(host)))
+    }
+
+    async fn can_maintain_host(&self, principal: Principal<'_>, host: &model::Host) -> Result<bool, DomainError> {
+        Ok(self.grants_of(principal).await?.can_on(Permission::HostMaintain, &Target::host(host)))
+    }
+
     async fn teams(&self) -> Result<Arc<Teams>, DomainError> {
         let Some(directory) = self.enforced().await? else { return Ok(Arc::default()) };
         let read = async { stored_teams(directory.store.as_ref()).await.map(Arc::new) };

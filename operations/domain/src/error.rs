@@ -67,6 +67,10 @@ pub enum Denial {
     ChangedDeciders { task: String, parameter: &'static str },
     #[error("User \"{user}\" doesn't have required permission \"pool_use\" on resource \"{}\"", .pool.uid())]
     Pool { user: String, pool: PoolName },
+    #[error("User \"{user}\" doesn't have required permission \"host_use\" on resource \"host:{host}\"")]
+    Host { user: String, host: String },
+    #[error("Team \"{team}\" can't use host \"{host}\". An administrator can add it to the team's \"hosts\".")]
+    TeamHost { team: String, host: String },
     #[error(
         "The action's defaults can't refer to secrets, because user \"{author}\", who wrote or changed it, isn't an \
          administrator."

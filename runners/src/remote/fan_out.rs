@@ -10,7 +10,7 @@ use super::command::Command;
 use super::exec::ExecLimits;
 use super::greeting::Proof;
 use super::host_task::{HostRunner, HostTask};
-use super::outcome::ending;
+use super::outcome::{CommandEnd, ending};
 use super::record::Entry;
 use super::ssh::Destination;
 use super::sweep::Sweep;
@@ -49,6 +49,14 @@ pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask
         }
     };
     done.sort_by_key(|(at, ..)| *at);
+    let unreached = done.iter().filter(|(.., outcome)| matches!(outcome.end, CommandEnd::Unreachable(_)));
+    let unreached = Vec::from_iter(unreached.map(|(_, key, _)| key.as_str()));
+    let hints = super::selector_hints::find(run, unreached).await;
+    for (_, key, outcome) in &mut done {
+        if let (CommandEnd::Unreachable(error), Some(hint)) = (&mut outcome.end, hints.get(key)) {
+            *error = format!("{}.{hint}", error.trim_end_matches('.'));
+        }
+    }
     let outcomes = done.into_iter().map(|(_, key, outcome)| (key, outcome)).collect();
     let mut ending = ending(outcomes, ssh.allow_partial_failure, OutputForm::of(run));
     if let Some(reason) = stopped {

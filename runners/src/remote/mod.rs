@@ -16,6 +16,7 @@ pub mod options;
 pub mod outcome;
 pub mod record;
 pub mod script;
+mod selector_hints;
 pub mod ssh;
 pub mod step;
 pub mod sudo_call;
@@ -59,7 +60,8 @@ pub enum RemoteShell {
 impl Runner for RemoteShell {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let (mut command, script) = self.command(run).await?;
-        let (mut hosts, parameters) = (destinations(run).await?, &run.parameters.runner);
+        let (mut hosts, parameters) =
+            (destinations(run, &run.parameters.runner, "private_key").await?, &run.parameters.runner);
         let earlier = HostResults::before(run.services, run.execution).await?.succeeded;
         hosts.retain(|host| !earlier.contains_key(&host.key));
         if hosts.is_empty() {
@@ -87,7 +89,14 @@ impl Runner for RemoteShell {
         let (command, script) = self.command(run).await?;
         if !command.is_raw {
             let removal = Workspace::removal_of_any(command.execution, script.as_ref());
-            stop_on_hosts(run, destinations(run).await?, &command, &removal, hosts).await;
+            stop_on_hosts(
+                run,
+                destinations(run, &run.parameters.runner, "private_key").await?,
+                &command,
+                &removal,
+                hosts,
+            )
+            .await;
         }
         Ok(())
     }
@@ -146,12 +155,23 @@ fn check_raw(run: &Attempt<'_>, command: &Command) -> Result<(), AttemptError> {
     })
 }
 
-async fn destinations(run: &Attempt<'_>) -> Result<Vec<Destination>, AttemptError> {
-    let parameters = &run.parameters.runner;
-    check_key_file(run, parameters, "private_key").await?;
-    check_node_credentials(run, parameters)?;
+/// `login` has the parameters of the remote runners, and `key_parameter` is the action's name for their `private_key`.
+async fn destinations(
+    run: &Attempt<'_>,
+    login: &Object,
+    key_parameter: &str,
+) -> Result<Vec<Destination>, AttemptError> {
+    check_key_file(run, login, key_parameter).await?;
+    let (registered, list) =
+        (ssh::RegisteredHosts::of_attempt(run, login).await?, text(login, "hosts").unwrap_or_default());
+    if !registered.have_keys_for(list)
+        && let Err(AttemptError(refusal)) = check_node_credentials(run, login)
+    {
+        let hints = selector_hints::find(run, list.split(',').map(str::trim).collect()).await;
+        return Err(AttemptError(refusal + hints.values().next().map_or("", String::as_str)));
+    }
     let team = run.execution.context.server.acting_team.as_deref();
-    run.host.ssh.destinations(parameters, team, &run.execution.id.to_string()).await
+    run.host.ssh.destinations(login, &registered, team, &run.execution.id.to_string()).await
 }
 
 /// Fails if a team names a key file: the node would read it with its own rights, whoever owns it. `parameter` is the
@@ -180,7 +200,7 @@ fn check_node_credentials(run: &Attempt<'_>, login: &Object) -> Result<(), Attem
     }
     Err(AttemptError(format!(
         "Team \"{team}\" can't use the node's SSH keys. Pass a private key or a password, or ask an administrator to add \
-         the team to ssh.teams."
+         the team to ssh.teams, or to register the host with a stored key."
     )))
 }
 

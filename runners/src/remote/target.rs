@@ -2,8 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use domain::executions::record::hosts::LABEL_SEPARATOR;
-use model::execution::hosts::host_name;
+use model::execution::hosts::{LABEL_SEPARATOR, host_name};
 
 /// Port where neither the item, nor the parameter `port`, nor the ssh configuration names one.
 pub const SSH_PORT: u16 = 22;
@@ -33,19 +32,26 @@ pub enum InvalidHost {
     Malformed(String),
     #[error("Two different hosts are named \"{0}\"")]
     Ambiguous(String),
+    #[error("\"{0}\" was deleted, or wasn't among the hosts when the execution was requested. Request it again.")]
+    Unselected(String),
 }
 
 /// Parses a comma-separated list. Whitespace around items and empty items are ignored.
 pub fn parse_hosts(list: &str) -> Result<Vec<Target>, InvalidHost> {
     let items = list.split(',').map(str::trim).filter(|item| !item.is_empty());
     let targets = items.map(parse_labeled).collect::<Result<Vec<_>, _>>()?;
+    require_distinct(&targets)?;
+    Ok(targets)
+}
+
+pub fn require_distinct(targets: &[Target]) -> Result<(), InvalidHost> {
     let mut hosts = HashMap::new();
-    for target in &targets {
+    for target in targets {
         if hosts.insert(target.name(), &target.host).is_some_and(|other| *other != target.host) {
             return Err(InvalidHost::Ambiguous(target.name().to_owned()));
         }
     }
-    Ok(targets)
+    Ok(())
 }
 
 fn parse_labeled(item: &str) -> Result<Target, InvalidHost> {

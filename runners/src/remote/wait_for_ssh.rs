@@ -35,11 +35,15 @@ impl Runner for WaitForSsh {
         let login_timeout = Duration::from_secs(number("ssh_timeout", SSH_TIMEOUT));
         let pause = Duration::from_secs(number("sleep_delay", SLEEP_DELAY));
         let options = &run.host.options;
-        let login_parameters = login(parameters);
-        super::check_key_file(run, &login_parameters, "keyfile").await?;
-        super::check_node_credentials(run, &login_parameters)?;
-        let team = run.execution.context.server.acting_team.as_deref();
-        let hosts = run.host.ssh.destinations(&login_parameters, team, &run.execution.id.to_string()).await?;
+        let mut settings = login(parameters);
+        // The action's default user doesn't apply to a registered host.
+        if run.execution.selection.is_some() && !run.execution.parameters.has_member("username") {
+            settings.remove("username");
+        }
+        let hosts = super::destinations(run, &settings, "keyfile").await?;
+        if hosts.len() > 1 && run.execution.selection.is_some() {
+            return Err(AttemptError::new("\"hostname\" selects several hosts. Wait for each of them separately."));
+        }
         let host = hosts.into_iter().next().ok_or_else(|| AttemptError::new("No host to wait for."))?;
         let route = host.route?;
         let mut said = String::new();

@@ -137,7 +137,7 @@ impl NodeHost {
 
     /// Gives a task the override of windows that its workflow got during the launch, if any.
     async fn pass_on_override(&self, parent: &Execution, task: &Execution) -> Result<(), DomainError> {
-        let Some(decision) = window::inherited_override(&self.services, parent, &task.action).await? else {
+        let Some(decision) = window::inherited_override(&self.services, parent, task.registered_action()).await? else {
             return Ok(());
         };
         match window::add_override(&self.services, task.id, decision).await {
@@ -528,6 +528,16 @@ impl WorkflowHost for NodeHost {
         match self.config(&execution, is_cleanup).await {
             Err(DomainError::Store(error)) if error.is_retryable() => Err(failed(error)),
             config => Ok(config.map_err(|error| error.to_string())),
+        }
+    }
+
+    async fn select_hosts(&self, context: &Object, list: &str, is_cleanup: bool) -> Result<KeyLookup, HostError> {
+        let Some(id) = execution_id(context) else { return Ok(KeyLookup::Absent) };
+        let Some(execution) = self.execution(id).await? else { return Ok(KeyLookup::Absent) };
+        match Box::pin(executions::admit::hosts::select_items(&self.services, &execution, list, is_cleanup)).await {
+            Ok(items) => Ok(KeyLookup::Value { value: items.join(","), secret: false }),
+            Err(DomainError::Store(error)) if error.is_retryable() => Err(failed(error)),
+            Err(error) => Ok(KeyLookup::Refused(error.to_string())),
         }
     }
 

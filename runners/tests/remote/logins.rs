@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use runners::remote::options::{HostKeyPolicy, SshOptions};
-use runners::remote::ssh::{Reuse, Route, SshClient};
+use runners::remote::ssh::{RegisteredHosts, Reuse, Route, SshClient};
 use serde_json::{Value, json};
 use test_support::object;
 use test_support::sshd::{Sshd, keygen, output};
@@ -23,7 +23,13 @@ pub fn options(sshd: &Sshd) -> SshOptions {
 }
 
 pub async fn route(client: &SshClient, parameters: Value, team: Option<&str>) -> Route {
-    client.destinations(&object(parameters), team, "e").await.unwrap().remove(0).route.unwrap()
+    client
+        .destinations(&object(parameters), &RegisteredHosts::default(), team, "e")
+        .await
+        .unwrap()
+        .remove(0)
+        .route
+        .unwrap()
 }
 
 async fn log_in(client: &SshClient, parameters: Value) -> Result<(), String> {
@@ -182,6 +188,11 @@ async fn names_lead_to_no_key_in_another_directory() {
     std::fs::create_dir(sshd.at("keys")).unwrap();
     std::fs::write(sshd.at("ssh_config"), format!("IdentityFile {}/%r", sshd.at("keys").display())).unwrap();
     let given = object(json!({"hosts": here(&sshd), "username": "../key"}));
-    let route = SshClient::new(options(&sshd)).destinations(&given, None, "e").await.unwrap().remove(0).route;
+    let route = SshClient::new(options(&sshd))
+        .destinations(&given, &RegisteredHosts::default(), None, "e")
+        .await
+        .unwrap()
+        .remove(0)
+        .route;
     assert!(route.unwrap_err().to_string().contains("could misread"));
 }

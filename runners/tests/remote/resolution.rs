@@ -4,7 +4,7 @@ use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use runners::remote::options::SshOptions;
-use runners::remote::ssh::{Destination, Route, SshClient, Via, check_config};
+use runners::remote::ssh::{Destination, RegisteredHosts, Route, SshClient, Via, check_config};
 use serde_json::{Value, json};
 use test_support::sshd::output;
 use test_support::{object, quick_or_full};
@@ -34,7 +34,7 @@ impl Files {
 
     async fn plan(&self, mut parameters: Value) -> Vec<Destination> {
         parameters["password"] = json!("p");
-        self.client.destinations(&object(parameters), None, "e").await.unwrap()
+        self.client.destinations(&object(parameters), &RegisteredHosts::default(), None, "e").await.unwrap()
     }
 
     /// Returns the route to one host, or its error.
@@ -184,8 +184,10 @@ async fn invalid_remote_parameters_are_named() {
         (json!({"hosts": "a", "password": "p", "port": 70000}), "Invalid port 70000"),
         (json!({"hosts": "a", "private_key": "/dev/zero"}), "Private key file /dev/zero: it is not a regular file"),
     ] {
-        let failed =
-            SshClient::new(SshOptions::default()).destinations(&object(parameters), None, "e").await.unwrap_err();
+        let failed = SshClient::new(SshOptions::default())
+            .destinations(&object(parameters), &RegisteredHosts::default(), None, "e")
+            .await
+            .unwrap_err();
         assert_eq!(failed.0, text);
     }
 }

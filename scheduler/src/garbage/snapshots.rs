@@ -122,6 +122,9 @@ fn remove_referenced(left: &mut HashSet<Id>, baselines: &mut HashSet<Id>, execut
         let Ok(execution) = stored_json::parse::<Value>(document.body.as_bytes()) else { continue };
         if let Ok(coverage) = serde_json::from_value::<Coverage>(execution["coverage"].clone()) {
             baselines.extend(coverage.consents.iter().map(|consent| consent.baseline).chain(coverage.baseline));
+            for hosts in coverage.consents.iter().filter_map(|consent| consent.hosts).chain(coverage.hosts) {
+                left.remove(&hosts);
+            }
         }
         let cause = &execution["cause"];
         for snapshot in [

@@ -45,6 +45,9 @@ pub struct Execution {
     pub hosts: Vec<String>,
     /// Set if it acts on more hosts than can be recorded.
     pub hosts_truncated: Option<bool>,
+    /// Members of its groups that were left out, such as for maintenance.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skipped_hosts: Vec<String>,
     /// The users who approved it: by a policy, earlier in a workflow above it, or in one of its own tasks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub approved_by: Vec<String>,

@@ -40,7 +40,7 @@ pub(crate) fn register(env: &mut Environment<'_>) {
         pprint: pprint;
         regexes: regex_match regex_search regex_replace regex_substring;
         selection: selectattr rejectattr;
-        text: use_none basename dirname shell_quote shell_words to_human_time_from_seconds decrypt_kv;
+        text: use_none basename dirname host_name shell_quote shell_words to_human_time_from_seconds decrypt_kv;
     }
     builtin::register(env);
     data::register(env);

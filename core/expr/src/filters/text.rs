@@ -19,6 +19,11 @@ pub(super) fn basename(path: &str) -> String {
     path.rsplit('/').next().unwrap_or_default().to_owned()
 }
 
+/// Returns the name in `host:NAME` or `USER@NAME:PORT`, and any other text as it is.
+pub(super) fn host_name(item: &str) -> String {
+    model::execution::hosts::host_name(item).unwrap_or(item).to_owned()
+}
+
 pub(super) fn dirname(path: &str) -> String {
     let head = path.rfind('/').map_or("", |slash| &path[..=slash]);
     let bare = head.trim_end_matches('/');

@@ -152,6 +152,9 @@ pub fn evaluate_list(value: &Value, scope: &Scope<'_>) -> Result<Option<Traced<V
     };
     Ok(match parse(value)? {
         Value::Array(value) if is_list => Some(Traced { value, is_untrusted }),
+        Value::String(hosts) if scope.is_steps() && model::host::selector::has_selector(&hosts) => {
+            Some(Traced { value: vec![hosts.into()], is_untrusted })
+        }
         _ => None,
     })
 }

@@ -12,6 +12,9 @@ use crate::resource::id::Id;
 pub struct Coverage {
     /// Snapshot of the [`Baseline`] at the execution's admission.
     pub baseline: Option<Id>,
+    /// For an approval: the snapshot of the registered hosts that it covers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hosts: Option<Id>,
     /// The given approvals that cover the execution, the outermost first.
     pub consents: Vec<Consent>,
     /// Digests of the changes that were approved since.
@@ -30,6 +33,9 @@ pub struct Consent {
     pub deciders: Id,
     /// Snapshot of the [`Baseline`] when people were asked.
     pub baseline: Id,
+    /// Snapshot of the registered hosts at that time; absent if there were none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hosts: Option<Id>,
     pub is_by_policy: bool,
 }
 

@@ -4,6 +4,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+/// Precedes a second name for a host, as in `192.0.2.1 as web1`. Both are recorded.
+pub const LABEL_SEPARATOR: &str = " as ";
+
 /// Maximum number of hosts that an execution records.
 pub const MAX_HOSTS: usize = 10_000;
 /// Maximum size of all names. With it, the largest document and its keys still fit into MongoDB's limit.
@@ -59,8 +62,11 @@ pub fn host_names(list: &str) -> impl Iterator<Item = &str> {
     list.split([',', '\n']).filter_map(host_name)
 }
 
-/// Returns the host in `[user@]host[:port]`; `None` if the text names no single host.
+/// Returns the host in `[user@]host[:port]` or `host:NAME`; `None` if the text names no single host.
 pub fn host_name(item: &str) -> Option<&str> {
+    if let Some(name) = crate::host::selector::Selector::host_in(item.trim()) {
+        return Some(name);
+    }
     let address = item.trim().rsplit('@').next().filter(|_| !item.contains(','))?;
     let name = match (address.strip_prefix('['), address.split_once(':')) {
         (Some(bracketed), _) => bracketed.split_once(']')?.0,

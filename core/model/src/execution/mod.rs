@@ -170,6 +170,7 @@ pub struct Execution {
     pub coverage: Option<Box<coverage::Coverage>>,
     /// The hosts on which it acts. Shared by all revisions in memory.
     pub hosts: Option<Arc<hosts::Hosts>>,
+    pub selection: Option<Arc<crate::host::selection::HostSelection>>,
     /// The users who gave the approvals that cover it, in order. For a workflow, also those among its tasks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub approved_by: Vec<String>,

@@ -1,5 +1,7 @@
 //! Registered hosts: their addresses, groups, keys and maintenance.
 
+pub mod plain;
+pub mod selection;
 pub mod selector;
 pub mod ssh_key;
 

@@ -66,6 +66,16 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
         self.is_admin(principal).await
     }
 
+    /// Returns `true` if the principal may run actions on the registered host.
+    async fn can_use_host(&self, principal: Principal<'_>, _host: &model::Host) -> Result<bool> {
+        self.is_admin(principal).await
+    }
+
+    /// Returns `true` if the principal may take the registered host out of service.
+    async fn can_maintain_host(&self, principal: Principal<'_>, _host: &model::Host) -> Result<bool> {
+        self.is_admin(principal).await
+    }
+
     /// Returns `true` if the principal may view the key of the system scope with this uid.
     async fn can_view_key(&self, principal: Principal<'_>, uid: &str) -> Result<bool>;
 

@@ -77,6 +77,11 @@ pub trait WorkflowHost: Send + Sync + Debug {
         Ok(Ok(PackConfig::default()))
     }
 
+    /// Returns the hosts of a list with selectors, for a step of the workflow with this initial context.
+    async fn select_hosts(&self, _context: &Object, _list: &str, _is_cleanup: bool) -> Result<KeyLookup, HostError> {
+        Ok(KeyLookup::Absent)
+    }
+
     /// Decrypts a secret value of the datastore.
     fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError>;
 
@@ -131,6 +136,9 @@ pub struct StepKeys<'a> {
     /// By the name of their signal.
     callback_urls: HashMap<String, KeyLookup>,
     missing_callbacks: Mutex<BTreeSet<String>>,
+    /// By their list, and by whether they are for a cleanup.
+    hosts: HashMap<(String, bool), KeyLookup>,
+    missing_hosts: Mutex<Option<(String, bool)>>,
     config: Option<Result<PackConfig, String>>,
     has_cleanup_config: bool,
     is_config_missing: AtomicBool,
@@ -145,6 +153,8 @@ impl<'a> StepKeys<'a> {
             keys: FetchedKeys::default(),
             callback_urls: HashMap::new(),
             missing_callbacks: Mutex::default(),
+            hosts: HashMap::new(),
+            missing_hosts: Mutex::default(),
             config: None,
             has_cleanup_config: false,
             is_config_missing: AtomicBool::new(false),
@@ -163,7 +173,19 @@ impl<'a> StepKeys<'a> {
         let missing = self.keys.take_missing();
         let signals = Vec::from_iter(std::mem::take(self.missing_callbacks.get_mut()));
         let is_config_missing = std::mem::take(self.is_config_missing.get_mut());
+        let missing_hosts = self.missing_hosts.get_mut().take();
         if missing.is_empty() && signals.is_empty() && !is_config_missing {
+            // Selecting hosts is recorded in the execution, so it waits until no missing key can have led to it.
+            if let Some((list, is_for_cleanup)) = missing_hosts {
+                self.count += 1;
+                if self.count > MAX_KEYS {
+                    return Err(EngineError::TooManyKeys);
+                }
+                let context = context();
+                let hosts = self.host.select_hosts(&context, &list, is_for_cleanup).await?;
+                self.hosts.insert((list, is_for_cleanup), hosts);
+                return Ok(true);
+            }
             // Only now is it certain that no missing key has led to the cleanup.
             if !is_cleanup || self.config.is_none() || std::mem::replace(&mut self.has_cleanup_config, true) {
                 return Ok(false);
@@ -207,6 +229,14 @@ impl KeySource for StepKeys<'_> {
                 return KeyLookup::Unknown;
             }
             KeyLookup::Value { value: PROVISIONAL_URL.to_owned(), secret: false }
+        })
+    }
+
+    fn select_hosts(&self, list: &str, is_cleanup: bool) -> KeyLookup {
+        let request = (list.to_owned(), is_cleanup);
+        self.hosts.get(&request).cloned().unwrap_or_else(|| {
+            self.missing_hosts.lock().get_or_insert(request);
+            KeyLookup::Unknown
         })
     }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use model::host::selector::{HostItem, Selector};
 use model::{Action, FileRef, Id, Object, WorkflowLanguage};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -104,10 +105,7 @@ impl Call {
 
     fn add_script(&mut self, mut fields: Object, is_remote: bool) -> Result<(), String> {
         if is_remote {
-            let host = fields
-                .get("host")
-                .and_then(Value::as_str)
-                .filter(|host| !host.trim().is_empty() && !host.contains(','));
+            let host = fields.get("host").and_then(Value::as_str).filter(|host| is_one_host(host));
             let host = host.ok_or("\"host\" must name exactly one host, as text. For several hosts, use for_each.")?;
             self.values.insert("hosts".to_owned(), host.into());
         }
@@ -148,6 +146,14 @@ impl Call {
             );
         }
     }
+}
+
+pub(super) fn is_one_host(text: &str) -> bool {
+    !text.contains(',')
+        && matches!(
+            Vec::from_iter(HostItem::split(text))[..],
+            [HostItem::Plain(_) | HostItem::Included(Selector::Host(_))]
+        )
 }
 
 /// The parameters of runners have no capital letters.

@@ -24,7 +24,7 @@ step:
     env: {description: Environment variables of the script., type: [object, "null"]}
     files: {description: Variables in which the script gets the paths of files., type: [object, "null"]}
     input: {description: "Parameters of the action, or credentials for the script's host.", type: [object, "null"]}
-    for_each: {description: "A list. The step runs for each element, which templates read as item.", type: [array, string]}
+    for_each: {description: "A list, or selectors such as group:web. The step runs for each element or host, which templates read as item.", type: [array, string]}
     batch: {description: "Items that run together: a number, a percentage, or a list of these.", type: [integer, string, array]}
     max_failures: {description: "Items that may fail: a number or a percentage.", type: [integer, string]}
     retry:

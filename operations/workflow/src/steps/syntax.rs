@@ -237,7 +237,13 @@ impl Reader {
                 boolean(value).or(Err("one expression, such as \"{{ count > 1 }}\""))
             }),
             for_each: self.computed(fields, &path, "for_each", |value| {
-                value.as_array().map(drop).ok_or("a list, or one expression such as \"{{ hosts }}\"")
+                let is_list = value.is_array()
+                    || value.as_str().is_some_and(|text| {
+                        model::host::selector::has_selector(text) || (is_template(text) && text.starts_with("group:"))
+                    });
+                is_list
+                    .then_some(())
+                    .ok_or("a list, selectors such as group:web, or one expression such as \"{{ hosts }}\"")
             }),
             batch: self.computed(fields, &path, "batch", Batches::read),
             max_failures: self.computed(fields, &path, "max_failures", ItemCount::read),
@@ -327,7 +333,7 @@ impl Reader {
         let script = self.constant(step, path, "run", |value| {
             text(value).ok_or("a script. Quote one that YAML takes for another type, such as \"true\"")
         });
-        let is_one = |host: &String| is_template(host) || !host.contains(',');
+        let is_one = |host: &String| is_template(host) || super::action::is_one_host(host);
         let host = self.constant(step, path, "host", |value| {
             text(value)
                 .filter(is_one)

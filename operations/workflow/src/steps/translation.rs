@@ -32,6 +32,9 @@ pub struct StepTask {
     pub line: usize,
     pub condition: Option<Value>,
     pub for_each: Option<Value>,
+    /// Set if it, or one of its nested steps, runs on the host that its item names.
+    #[serde(default)]
+    pub has_item_as_host: bool,
     pub allows_failure: bool,
     pub request: StepRequest,
 }
@@ -63,6 +66,15 @@ impl Steps {
 
 fn seconds(duration: Duration) -> u64 {
     duration.as_secs() + u64::from(duration.subsec_nanos() > 0)
+}
+
+fn has_item_as_host(step: &Step) -> bool {
+    let host = match &step.body {
+        Body::Run { fields, .. } => fields.get("host"),
+        Body::Action { input, .. } => input.get("hosts").or_else(|| input.get("host")),
+        Body::Steps(_) | Body::Unknown => None,
+    };
+    host.and_then(Value::as_str).is_some_and(|text| expr::may_read(text, "item"))
 }
 
 fn script_action(step: &Step) -> Option<StepAction> {
@@ -109,6 +121,7 @@ impl Translator<'_> {
             line: self.outline.locate(&step.path, None).line,
             condition: step.condition.clone(),
             for_each: step.for_each.clone(),
+            has_item_as_host: std::iter::once(step).chain(step.nested()).any(has_item_as_host),
             allows_failure: step.allows_failure,
             request: StepRequest { action, timeout: step.timeout.or(limit).map(seconds), file: None },
         };

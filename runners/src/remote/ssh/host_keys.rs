@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use model::host::HostKey;
 use parking_lot::Mutex;
 use russh::Preferred;
 use russh::keys::ssh_key::public::KeyData;
@@ -12,6 +13,7 @@ use russh::keys::{Algorithm, Certificate, HashAlg, PublicKeyOrCertificate};
 use super::authenticate::is_current;
 use super::known_hosts::{KeyRole, KnownHosts, KnownKey};
 use super::patterns::matches_patterns;
+use super::registered::RegisteredHost;
 use super::route::HostTrust;
 use crate::remote::options::HostKeyPolicy;
 use crate::remote::target::SSH_PORT;
@@ -35,6 +37,12 @@ pub enum HostKeyError {
     Changed { fingerprint: String, file: PathBuf },
     #[error("The host is not known: its key {fingerprint} is not in {}", file.display())]
     Unknown { fingerprint: String, file: PathBuf },
+    #[error(
+        "The host's key {reason}. If it is the right one, an administrator can run: st2 host trust {host} {fingerprint}"
+    )]
+    Untrusted { host: String, reason: String, fingerprint: String },
+    #[error("The host's key can't be checked: {0}")]
+    Store(#[from] domain::DomainError),
     #[error("The host's certificate {0}")]
     Certificate(#[from] CertificateError),
     #[error(transparent)]
@@ -63,6 +71,13 @@ pub struct HostKeys {
 
 type Indexes = HashMap<PathBuf, KnownHosts>;
 
+/// The reason for which the files of known hosts accept a key.
+#[derive(Debug, PartialEq, Eq)]
+enum Accepted {
+    ByAuthority,
+    AsKey,
+}
+
 /// Checks the key of one host.
 #[derive(Clone)]
 pub struct HostVerifier {
@@ -74,6 +89,7 @@ pub struct HostVerifier {
     name: String,
     /// For a host with an alias: its name without that, under which the node may know it already.
     unaliased: Option<String>,
+    registered: Option<Arc<RegisteredHost>>,
 }
 
 impl HostKeys {
@@ -85,10 +101,15 @@ impl HostKeys {
         let principal = trust.alias.as_deref().unwrap_or(host).to_ascii_lowercase();
         let own = if port == SSH_PORT { host.to_owned() } else { format!("[{host}]:{port}") }.to_ascii_lowercase();
         let (name, unaliased) = if trust.alias.is_some() { (principal.clone(), Some(own)) } else { (own, None) };
-        let policy = if trust.is_strict { HostKeyPolicy::Strict } else { self.policy };
+        let policy = match self.policy {
+            _ if trust.is_strict => HostKeyPolicy::Strict,
+            HostKeyPolicy::Off if trust.registered.is_some() => HostKeyPolicy::AcceptNew,
+            policy => policy,
+        };
         HostVerifier {
             keys: Self { policy, ..self.clone() },
             other_files: trust.files.clone(),
+            registered: trust.registered.clone(),
             principal,
             name,
             unaliased,
@@ -109,11 +130,16 @@ impl HostVerifier {
             known.map(|known| known.into_iter().map(|(known, _)| known).collect::<Vec<_>>())
         });
         let known = read.await??;
+        let own: Vec<Algorithm> = match self.registered.as_ref().map(|registered| &registered.host.host_keys[..]) {
+            None | Some([]) => {
+                known.iter().filter(|known| known.role == KeyRole::Host).map(|known| known.key.algorithm()).collect()
+            }
+            Some(trusted) => trusted.iter().filter_map(|key| key.algorithm.as_ref()?.parse().ok()).collect(),
+        };
         // An RSA key works with any hash.
         let is_known = |algorithm: &Algorithm| {
-            let mut own = known.iter().filter(|known| known.role == KeyRole::Host).map(|known| known.key.algorithm());
-            own.any(|own| {
-                own == *algorithm || matches!((own, algorithm), (Algorithm::Rsa { .. }, Algorithm::Rsa { .. }))
+            own.iter().any(|own| {
+                own == algorithm || matches!((own, algorithm), (Algorithm::Rsa { .. }, Algorithm::Rsa { .. }))
             })
         };
         preferred.key.to_mut().sort_by_key(|algorithm| !is_known(algorithm));
@@ -132,11 +158,22 @@ impl HostVerifier {
             PublicKeyOrCertificate::Certificate(one) => (one.public_key().clone(), Some(one.clone())),
         };
         let this = self.clone();
-        tokio::task::spawn_blocking(move || this.check_now(&key, certificate.as_ref())).await?
+        let shown = HostKey {
+            fingerprint: key.fingerprint(HashAlg::Sha256).to_string(),
+            algorithm: Some(key.algorithm().to_string()),
+        };
+        let in_files = tokio::task::spawn_blocking(move || this.check_now(&key, certificate.as_ref())).await?;
+        match (&self.registered, &in_files) {
+            (None, _)
+            | (_, Ok(Accepted::ByAuthority) | Err(HostKeyError::Revoked { .. } | HostKeyError::Inaccessible { .. })) => {
+                in_files.map(drop)
+            }
+            (Some(registered), _) => registered.check(shown, in_files.map(drop)).await,
+        }
     }
 
     /// As in OpenSSH, the key of a certificate that isn't accepted is treated like a plain key.
-    fn check_now(&self, key: &KeyData, certificate: Option<&Certificate>) -> Result<(), HostKeyError> {
+    fn check_now(&self, key: &KeyData, certificate: Option<&Certificate>) -> Result<Accepted, HostKeyError> {
         let mut indexes = self.keys.indexes.lock();
         let known = self.known(&mut indexes)?;
         let find =
@@ -148,11 +185,18 @@ impl HostVerifier {
             }
         }
         let certified = certificate.map(|certificate| self.check_certificate(certificate, &known));
-        if matches!(certified, Some(Ok(()))) || find(KeyRole::Host, key).is_some() {
-            return Ok(());
+        if matches!(certified, Some(Ok(()))) {
+            return Ok(Accepted::ByAuthority);
+        }
+        if find(KeyRole::Host, key).is_some() {
+            return Ok(Accepted::AsKey);
         }
         if let Some((_, file)) = known.iter().find(|(known, _)| known.role == KeyRole::Host) {
             return Err(HostKeyError::Changed { fingerprint: fingerprint(key), file: file.into() });
+        }
+        // Its first key goes to the store instead.
+        if self.registered.is_some() && self.keys.policy != HostKeyPolicy::Strict {
+            return Ok(Accepted::AsKey);
         }
         let file = self.keys.file.clone().ok_or(HostKeyError::NoFile)?;
         if self.keys.policy == HostKeyPolicy::Strict {
@@ -160,7 +204,7 @@ impl HostVerifier {
             return Err(HostKeyError::Unknown { fingerprint: fingerprint(key), file });
         }
         let learned = indexes.entry(file.clone()).or_default().append(&file, &self.name, &key.clone().into());
-        learned.map_err(|error| HostKeyError::Inaccessible { file, error })
+        learned.map(|()| Accepted::AsKey).map_err(|error| HostKeyError::Inaccessible { file, error })
     }
 
     fn check_certificate(

@@ -3,6 +3,7 @@
 //! `plan` turns the parameters and the ssh configuration (`config`) into a [`Route`] for each host. A connection is one
 //! that an earlier task left (`kept`), or a new one: `dial` opens its `transport`, through shared `jump_hosts` if the
 //! route has any; `handshake` checks the host's key (`host_keys`); and `authenticate` presents the `credentials`.
+//! A `registered` host brings its own login, key and trusted host keys.
 
 mod authenticate;
 mod banner;
@@ -21,6 +22,7 @@ mod known_hosts;
 mod patterns;
 mod plan;
 mod proxy_command;
+mod registered;
 mod route;
 mod transport;
 
@@ -34,6 +36,7 @@ pub use error::ConnectError;
 pub use kept::Reuse;
 pub use known_hosts::MAX_KNOWN_HOSTS_BYTES;
 pub use plan::{Destination, NoRoute};
+pub use registered::RegisteredHosts;
 pub use route::{Route, Via};
 
 use super::options::SshOptions;
@@ -60,10 +63,11 @@ impl SshClient {
     pub async fn destinations(
         &self,
         parameters: &Object,
+        registered: &RegisteredHosts,
         team: Option<&str>,
         execution: &str,
     ) -> Result<Vec<Destination>, AttemptError> {
-        Box::pin(plan::destinations(self, parameters, team, execution)).await
+        Box::pin(plan::destinations(self, parameters, registered, team, execution)).await
     }
 
     /// Returns the ssh configuration's file, if it exists, and then those that it includes.

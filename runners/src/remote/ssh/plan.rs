@@ -15,10 +15,11 @@ use serde_json::Value;
 use super::SshClient;
 use super::config::{ConfigError, HostConfig, Proxy, Snapshot, Tokens};
 use super::credentials::{Credential, CredentialError, KeyFiles, KeySources};
+use super::registered::{RegisteredHost, RegisteredHosts};
 use super::route::{HostTrust, Route, Via};
 use crate::remote::options::SshOptions;
 use crate::remote::outcome::unreachable;
-use crate::remote::target::{InvalidHost, SSH_PORT, Target, parse_host, parse_hosts, result_keys};
+use crate::remote::target::{InvalidHost, SSH_PORT, Target, parse_host, parse_hosts, require_distinct, result_keys};
 use crate::runner::AttemptError;
 use crate::shell::execute::text;
 
@@ -90,7 +91,7 @@ struct Planner<'a> {
 /// A machine's part in a route. Where a jump host has no user or key of its own, those of the host behind it apply.
 #[derive(Clone, Copy)]
 enum Role<'a> {
-    Host,
+    Host(Option<&'a Arc<RegisteredHost>>),
     /// The parameter `bastion_host`, to which the other parameters apply too.
     Bastion {
         behind: &'a Route,
@@ -105,10 +106,13 @@ enum Role<'a> {
 pub async fn destinations(
     client: &SshClient,
     parameters: &Object,
+    registered: &RegisteredHosts,
     team: Option<&str>,
     execution: &str,
 ) -> Result<Vec<Destination>, AttemptError> {
-    let targets = parse_hosts(text(parameters, "hosts").unwrap_or_default())?;
+    let (targets, registered): (Vec<_>, Vec<_>) =
+        registered.targets(text(parameters, "hosts").unwrap_or_default())?.into_iter().unzip();
+    require_distinct(&targets)?;
     if targets.is_empty() {
         return Err(AttemptError(format!("No hosts specified to run action for action {execution}.")));
     }
@@ -122,7 +126,8 @@ pub async fn destinations(
         key_files: KeyFiles::default(),
     };
     let targets: Vec<Target> = targets.into_iter().map(|target| planner.with_parameters(target)).collect();
-    let lookups = stream::iter(targets.clone()).map(|target| planner.route(target, Role::Host, 0));
+    let lookups =
+        stream::iter(0..targets.len()).map(|at| planner.route(targets[at].clone(), Role::Host(registered[at]), 0));
     let routes: Vec<_> = lookups.buffered(MAX_CONCURRENT_LOOKUPS).collect().await;
     let ports = targets.iter().zip(&routes).map(|(target, route)| match route {
         Ok(route) => route.port,
@@ -138,7 +143,7 @@ pub async fn destinations(
     Ok(destinations.collect())
 }
 
-fn trust(config: &HostConfig, tokens: &Tokens<'_>) -> HostTrust {
+fn trust(config: &HostConfig, tokens: &Tokens<'_>, role: Role<'_>) -> HostTrust {
     let mut files = config.known_hosts_files.clone();
     if config.is_strict {
         // A host that `ssh` knows must not be rejected as unknown.
@@ -146,7 +151,8 @@ fn trust(config: &HostConfig, tokens: &Tokens<'_>) -> HostTrust {
         files.extend(config.global_known_hosts_files.clone());
     }
     let files = paths(&files, tokens).unwrap_or_default();
-    HostTrust { alias: config.host_key_alias.clone(), files, is_strict: config.is_strict }
+    let registered = if let Role::Host(registered) = role { registered.cloned() } else { None };
+    HostTrust { alias: config.host_key_alias.clone(), registered, files, is_strict: config.is_strict }
 }
 
 fn port(parameters: &Object) -> Result<Option<u16>, AttemptError> {
@@ -187,12 +193,12 @@ impl Planner<'_> {
                 user: tokens.user.to_owned(),
                 team: self.team.map(str::to_owned),
                 credential,
-                trust: trust(&config, &tokens),
+                trust: trust(&config, &tokens, role),
                 via: Via::Tcp(config.tcp.clone()),
             };
             let behind = role.behind().unwrap_or(&route);
             let hops = match (role, text(self.parameters, "bastion_host"), &config.proxy) {
-                (Role::Host, Some(bastion), _) => {
+                (Role::Host(_), Some(bastion), _) => {
                     let bastion = self.with_parameters(parse_host(bastion)?);
                     route.via = self.jump(bastion, Role::Bastion { behind }, depth).await?;
                     return Ok(route);
@@ -235,10 +241,18 @@ impl Planner<'_> {
         tokens: &Tokens<'_>,
         role: Role<'_>,
     ) -> Result<Credential, RouteError> {
+        if let Role::Host(Some(registered)) = role
+            && let Some(stored) = &registered.key
+        {
+            return Ok(stored.clone());
+        }
+        // A stored key is only for its hosts, so their jump hosts get the node's.
+        let is_lent =
+            role.behind().and_then(|behind| behind.trust.registered.as_ref()).is_none_or(|host| host.key.is_none());
         let has_own = !config.identity_files.is_empty();
-        let inherits = !has_own && config.identity_agent.is_none() && config.certificate_files.is_empty();
+        let inherits = is_lent && !has_own && config.identity_agent.is_none() && config.certificate_files.is_empty();
         match (role, &self.credential) {
-            (Role::Host | Role::Bastion { .. }, Some(given)) => return Ok(given.clone()),
+            (Role::Host(_) | Role::Bastion { .. }, Some(given)) => return Ok(given.clone()),
             (Role::Hop { .. }, Some(given)) if !has_own => return Ok(given.clone()),
             (Role::Hop { behind, .. } | Role::Bastion { behind }, _) if inherits => {
                 return Ok(behind.credential.clone());
@@ -260,8 +274,8 @@ impl Planner<'_> {
         match role {
             // These also get the host's keys.
             Role::Bastion { behind } => Ok(behind.credential.preceded_by(own.ok())),
-            Role::Hop { behind, .. } if !has_own => Ok(behind.credential.preceded_by(own.ok())),
-            Role::Host | Role::Hop { .. } => Ok(own?),
+            Role::Hop { behind, .. } if is_lent && !has_own => Ok(behind.credential.preceded_by(own.ok())),
+            Role::Host(_) | Role::Hop { .. } => Ok(own?),
         }
     }
 
@@ -283,7 +297,7 @@ impl Planner<'_> {
 impl<'a> Role<'a> {
     fn behind(self) -> Option<&'a Route> {
         match self {
-            Self::Host => None,
+            Self::Host(_) => None,
             Self::Bastion { behind } | Self::Hop { behind, .. } => Some(behind),
         }
     }

@@ -53,6 +53,8 @@ pub struct HostTrust {
     pub files: Vec<PathBuf>,
     /// Rejects an unknown host, whatever `ssh.host_keys` says.
     pub is_strict: bool,
+    /// Its trusted keys replace those in the files.
+    pub registered: Option<Arc<super::registered::RegisteredHost>>,
 }
 
 impl TcpOptions {

@@ -28,6 +28,7 @@ const ACTION: &str = "core.approve";
 const MAX_ACTION_TITLE_CHARS: usize = 100;
 /// Room for the parameters in an approval's details, in characters. The policy's own details take up to 2,000 more.
 const MAX_PARAMETER_CHARS: usize = 6_000;
+const MAX_HOSTS_CHARS: usize = 500;
 /// Length to which each parameter is cut if they don't fit together.
 const SHORT_PARAMETER_CHARS: usize = 300;
 
@@ -129,6 +130,10 @@ fn describe(services: &Services, policy: &Policy, execution: &Execution, paramet
     lines.extend(execution.cause.iter().map(|cause| format!("Rule: {}", cause.rule_ref)));
     lines.extend(execution.started_by.iter().map(|user| format!("Started by: {user}")));
     lines.extend(execution.pool.unless_default().map(|pool| format!("Pool: {pool}")));
+    if let Some(selection) = &execution.selection {
+        lines.extend(host_line("Hosts", selection.hosts.keys()));
+        lines.extend(host_line("Skipped hosts", selection.skipped.keys()));
+    }
     lines.extend(execution.delay.map(|_| format!("Not before: {}", execution.ready_at())));
     let reason = execution.context.window_override().and_then(|decision| decision.reason.as_deref());
     lines.extend(reason.map(|reason| format!("Overrides windows: {}", Value::from(reason))));
@@ -155,6 +160,12 @@ fn describe(services: &Services, policy: &Policy, execution: &Execution, paramet
         ));
     }
     lines
+}
+
+fn host_line<'a>(label: &str, names: impl ExactSizeIterator<Item = &'a String>) -> Option<String> {
+    let (count, list) = (names.len(), Vec::from_iter(names.map(String::as_str)).join(", "));
+    let rest = if list.len() > MAX_HOSTS_CHARS { "… (the execution lists all)" } else { "" };
+    (count > 0).then(|| format!("{label} ({count}): {list:.MAX_HOSTS_CHARS$}{rest}"))
 }
 
 /// Returns the given parameters and the action's defaults, with secrets masked.

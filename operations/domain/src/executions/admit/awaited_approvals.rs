@@ -52,6 +52,7 @@ pub(super) async fn prepare_with_baseline(
         false => vec![baseline::pack_of(guarded).to_owned()],
     };
     super::consents::attach_baseline(services, &mut approval, packs, &fixed).await?;
+    Box::pin(super::consents::attach_hosts(services, &mut approval, guarded)).await?;
     Ok(approval)
 }
 

@@ -8,6 +8,7 @@ use model::{Execution, Id, Object, ResourceSnapshot};
 use serde_json::{Value, json};
 use store::StoreExt;
 
+use crate::executions::basis::approved_hosts::ApprovedHosts;
 use crate::executions::basis::baseline::{self, pack_of};
 use crate::executions::basis::decision::{Changes, Drift};
 use crate::rendering::fixed_settings::FixedSettings;
@@ -18,6 +19,7 @@ use crate::{DomainError, Result, Services};
 /// The pack that changes only with Squall itself.
 const CORE_PACK: &str = "core";
 const MAX_SHOWN_CHARS: usize = 1_000;
+const MAX_SHOWN_HOSTS: usize = 20;
 
 /// Returns the changes that affect an execution, for each of its approvals.
 pub(super) async fn since_consents(services: &Services, execution: &Execution) -> Result<Vec<Drift>> {
@@ -47,6 +49,7 @@ async fn find(
     }
     comparison.compare_code(holder).await?;
     let code = std::mem::take(&mut comparison.changes);
+    Box::pin(comparison.compare_hosts()).await?;
     for pack in packs {
         let used = match baseline::admitted(services, execution, pack).await? {
             Some(id) => Some(baseline::snapshot(services, id).await?),
@@ -190,6 +193,22 @@ impl Comparison<'_> {
                 );
             }
             None => self.add(&json!([pack, revision]), format!("Pack \"{pack}\" was installed.")),
+        }
+        Ok(())
+    }
+
+    async fn compare_hosts(&mut self) -> Result<()> {
+        let Some(selection) = &self.execution.selection else { return Ok(()) };
+        let approved = ApprovedHosts::of(self.services, self.consent).await?;
+        let all = selection.hosts.iter().map(|(name, host)| (name, approved.login(name), &host.login));
+        let changed = Vec::from_iter(all.filter(|(_, old, new)| old.as_ref() != Some(*new)));
+        for (number, (name, old, new)) in changed.iter().enumerate() {
+            let sentence = match old {
+                _ if number >= MAX_SHOWN_HOSTS => format!("In all, {} hosts are new or have changed.", changed.len()),
+                Some(old) => format!("Host \"{name}\" changed from {} to {}.", old.describe(name), new.describe(name)),
+                None => format!("Host \"{name}\" was added: {}.", new.describe(name)),
+            };
+            self.add(&json!({"host": name, "login": new}), sentence);
         }
         Ok(())
     }

@@ -14,6 +14,7 @@ use serde_json::json;
 use store::StoreExt;
 
 use super::{AdmittedExecution, approval_policy};
+use crate::executions::basis::approved_hosts::ApprovedHosts;
 use crate::executions::basis::baseline::{self, is_version_of, originals, pack_of};
 use crate::executions::record::large;
 use crate::executions::update;
@@ -45,7 +46,23 @@ pub(super) async fn admit_task(
             vec![pack_of(workflow).to_owned(), pack_of(execution).to_owned()]
         }
     };
+    if inquiry::is_inquiry(&task.execution) {
+        Box::pin(attach_hosts(services, task, workflow)).await?;
+    }
     Box::pin(attach_baseline(services, task, packs, fixed)).await
+}
+
+/// Records the registered hosts that an approval of `guarded` covers.
+pub(super) async fn attach_hosts(
+    services: &Services,
+    approval: &mut AdmittedExecution,
+    guarded: &Execution,
+) -> Result<()> {
+    if let Some(snapshot) = ApprovedHosts::record(services, guarded).await? {
+        approval.execution.coverage.get_or_insert_default().hosts = Some(snapshot.id);
+        approval.snapshots.push(Arc::new(snapshot));
+    }
+    Ok(())
 }
 
 /// Returns the consents of a workflow, with the renewals that the workflows above it have got since its admission.
@@ -93,7 +110,14 @@ pub(crate) async fn record(services: &Services, approval: &Execution) -> Result<
             break;
         }
         next = holder.parent.filter(|_| !is_by_policy);
-        let consent = |baseline| Consent { approval: approval.id, holder: id, deciders, baseline, is_by_policy };
+        let consent = |baseline| Consent {
+            approval: approval.id,
+            holder: id,
+            deciders,
+            baseline,
+            hosts: subject.hosts,
+            is_by_policy,
+        };
         let consent = subject.baseline.filter(|_| subject.renews.is_empty()).map(consent);
         Box::pin(update(services, id, |holder, _| {
             let has_new_approver = holder.add_approvers(approval::approver(approval).as_slice());

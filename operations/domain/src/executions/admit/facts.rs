@@ -29,6 +29,7 @@ pub(crate) async fn standing(services: &Services, basis: &Basis<'_>, execution: 
     if let Some(rights) = services.rbac.current_rights().await? {
         facts.lost_right = reason(Box::pin(check_rights(services, rights, execution)).await)?;
     }
+    facts.hosts = Box::pin(super::hosts::state(services, basis.purpose, execution)).await?;
     Ok(facts)
 }
 

@@ -19,6 +19,8 @@
 //! Work of a team [acts as that team](acting_team), whoever asks for it. The values of those who may only run it
 //! [stay values](restricted).
 //!
+//! Selectors become lists of registered [`hosts`].
+//!
 //! Each kind has its own scope of [files](input_files) that it may name.
 //!
 //! Recovery creates no work of its own: it repeats one of these steps, and the derived id makes that take effect once.
@@ -39,6 +41,7 @@ mod error_text;
 pub(crate) mod facts;
 mod firing;
 mod history;
+pub mod hosts;
 mod input_files;
 mod inquiry_settings;
 mod live_parameters;

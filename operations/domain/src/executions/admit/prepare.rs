@@ -109,6 +109,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     let from_secrets = secret_defaults::find(services, &plan, &request.settings, &request.parameters).await?;
     let plan = deferred.relax(plan);
     let files = super::input_files::set_aside(&plan, &mut request.parameters);
+    let chosen = super::hosts::chosen_parameters(&plan, &request);
     let rendered = match request.origin {
         Origin::Retry => Ok(std::mem::take(&mut request.parameters)),
         _ => live_parameters(services, &plan, &deferred, &mut request).await?,
@@ -162,12 +163,16 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
         Origin::Api | Origin::Rerun { .. } => OnMiss::Wait,
         Origin::Rule | Origin::Task { .. } | Origin::ChainNode { .. } | Origin::Retry => OnMiss::Defer,
     };
+    let host_request = super::hosts::HostRequest::new(services, &plan, &request, chosen, &parameters);
     let mut admitted = build(services, &plan, request, parameters, pool, failure)?;
     if admitted.execution.restricted.is_some() {
         Box::pin(super::restricted::admit(services, &plan, &mut admitted.execution)).await?;
     }
     if admitted.failure.is_none() {
         secret_defaults::record(services, &mut admitted.execution, from_secrets)?;
+        if let Some(request) = host_request {
+            Box::pin(request.admit(services, &plan, &mut admitted.execution)).await?;
+        }
         choices::admit(services, &plan, &mut admitted.execution, on_miss).await?;
     }
     Ok(admitted)
@@ -326,6 +331,7 @@ fn build(
         policy_approval: None,
         coverage: None,
         hosts,
+        selection: None,
         approved_by: Vec::new(),
         window_wait: None,
         cancel_mode: model::execution::CancelMode::default(),

@@ -51,7 +51,7 @@ async fn ask(services: &Services, execution: StoredExecution) -> Result<StoredEx
     let mut facts = Facts::default();
     facts::add_approvals(services, &execution, &mut facts).await?;
     let (question, is_by_policy) = match decide(&Basis::of(services, &execution).await?, facts) {
-        Verdict::Start | Verdict::Wait | Verdict::Refuse(_) => return Ok(execution),
+        Verdict::Start | Verdict::Wait | Verdict::Reselect(_) | Verdict::Refuse(_) => return Ok(execution),
         Verdict::Ask(Question::Policy(policy)) => (
             approval_policy::question(
                 services,

@@ -73,6 +73,7 @@ pub(super) async fn inherit(services: &Services, original: &Execution) -> Result
         caller_behavior: Some(original.behavior),
         job_key: original.job_key.clone(),
         pool: PoolRequest::repeat(original),
+        selection: original.selection.clone(),
         untrusted: untrusted::text_of(services, original),
         restricted: restricted::of_repetition(original, &BTreeSet::new()),
         draft: draft::definition(services, original).await?,

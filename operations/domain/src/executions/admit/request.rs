@@ -66,6 +66,8 @@ pub(crate) struct ExecutionRequest {
     /// In milliseconds.
     pub delay: Option<u64>,
     pub pool: PoolRequest,
+    /// That of the execution that is repeated.
+    pub selection: Option<Arc<model::host::selection::HostSelection>>,
     pub notify: Option<Value>,
     /// Users who wrote `notify`, if the user of the request didn't.
     pub notify_authors: Vec<OwnedPrincipal>,

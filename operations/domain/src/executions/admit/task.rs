@@ -96,7 +96,8 @@ impl<'a> Task<'a> {
             inherited.extend(self.parameters.keys().filter(|name| !edited.contains_key(*name)).cloned());
             Box::pin(self.apply_edits(services, edited)).await?;
         }
-        if let Some(decision) = window::inherited_override(services, parent, self.action).await? {
+        let registered = if self.is_own_step() { parent.registered_action() } else { self.action };
+        if let Some(decision) = window::inherited_override(services, parent, registered).await? {
             self.context.set_window_override(decision.clone());
         }
         self.context.server.acting_team = parent.context.server.acting_team.clone();

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use model::execution::Purpose;
 use model::execution::coverage::Consent;
+use model::host::selection::HostSelection;
 use model::{Block, Id, Policy};
 
 use super::Basis;
@@ -20,6 +21,7 @@ pub struct Facts {
     pub requester_block: Option<Block>,
     /// The reason why a user or team may no longer run the action, or use its pool.
     pub lost_right: Option<String>,
+    pub hosts: HostState,
     pub approval_policy: Option<Arc<Policy>>,
     /// That of the outermost workflow comes first, because its question serves the most tasks.
     pub drift: Vec<Drift>,
@@ -41,11 +43,21 @@ pub enum ActionState {
     Deleted,
 }
 
+#[derive(Debug, Default)]
+pub enum HostState {
+    #[default]
+    Unchanged,
+    /// Some have another login, or have to be skipped.
+    Changed(Arc<HostSelection>),
+    Unusable(String),
+}
+
 /// The differences between what an approval covers and what would run.
 #[derive(Debug, Clone)]
 pub struct Drift {
     pub consent: Consent,
     pub code: Changes,
+    /// Includes the logins of hosts.
     pub settings: Changes,
     /// The settings of the packs in which some have changed.
     pub new_settings: FixedSettings,
@@ -58,6 +70,8 @@ pub enum Verdict {
     Start,
     /// Until its window opens.
     Wait,
+    /// It is judged again with these hosts.
+    Reselect(Arc<HostSelection>),
     Ask(Question),
     Refuse(String),
 }
@@ -93,6 +107,11 @@ pub fn decide(basis: &Basis<'_>, facts: Facts) -> Verdict {
         .or(facts.lost_right.filter(|_| !is_cleanup));
     if let Some(reason) = refusal {
         return Verdict::Refuse(reason);
+    }
+    match facts.hosts {
+        HostState::Unchanged => {}
+        HostState::Changed(selection) => return Verdict::Reselect(selection),
+        HostState::Unusable(reason) => return Verdict::Refuse(reason),
     }
     if let Some(policy) = facts.approval_policy.filter(|_| !basis.has_policy_approval) {
         return Verdict::Ask(Question::Policy(policy));
@@ -131,6 +150,7 @@ mod tests {
             match decide(&basis, facts) {
                 Verdict::Start => "start",
                 Verdict::Wait => "wait",
+                Verdict::Reselect(_) => "reselect",
                 Verdict::Ask(_) => "ask",
                 Verdict::Refuse(_) => "refuse",
             }
@@ -144,7 +164,7 @@ mod tests {
         };
         let id = Id::of_content(b"");
         Drift {
-            consent: Consent { approval: id, holder: id, deciders: id, baseline: id, is_by_policy: false },
+            consent: Consent { approval: id, holder: id, deciders: id, baseline: id, hosts: None, is_by_policy: false },
             code: changes(code),
             settings: changes(settings),
             new_settings: FixedSettings::default(),

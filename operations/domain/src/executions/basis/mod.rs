@@ -1,12 +1,14 @@
 //! The basis of a run: with which code, settings and rights it runs, and who has agreed. Admission fixes it, rendering
 //! reads it, and [`decision`] compares it with the present facts.
 
+pub(crate) mod approved_hosts;
 pub(crate) mod baseline;
 pub mod decision;
 pub(crate) mod deferred_defaults;
 mod parameters;
 pub mod purpose;
 pub(crate) mod secret_defaults;
+pub(crate) mod written_hosts;
 
 use model::execution::Purpose;
 use model::execution::coverage::Consent;

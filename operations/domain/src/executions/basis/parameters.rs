@@ -12,6 +12,7 @@ use super::{Basis, secret_defaults};
 use crate::datastore::DatastoreCaller;
 use crate::executions::record::secrets;
 use crate::rendering::authorship::limited_authors_of_defaults;
+use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::{config_context, config_secrets, limited_config_context};
 use crate::rendering::{self, plain_data};
 use crate::secrets::external_secrets::SecretValues;
@@ -52,19 +53,31 @@ impl Plan {
         services: &Services,
         execution: &Execution,
     ) -> Result<Result<FinalParameters, ParamError>> {
+        let fixed = Basis::of(services, execution).await?.settings(services).await?;
+        self.parameters_with(services, execution, &fixed).await
+    }
+
+    /// Like [`Self::final_parameters`], with these settings. Admission needs this before the execution has its basis.
+    pub(crate) async fn parameters_with(
+        &self,
+        services: &Services,
+        execution: &Execution,
+        fixed: &FixedSettings,
+    ) -> Result<Result<FinalParameters, ParamError>> {
         let given = match secrets::parameters(services, execution) {
             Ok(given) => given,
             Err(error) => return Ok(Err(ParamError::Invalid(error.to_string()))),
         };
-        let fixed = Basis::of(services, execution).await?.settings(services).await?;
-        let schemas = DeferredDefaults::find(services, self, &fixed, &given).await?.other_schemas(self);
-        Ok(self.render(services, execution, &schemas, given, &SecretValues::default()).await?.0)
+
+        let schemas = DeferredDefaults::find(services, self, fixed, &given).await?.other_schemas(self);
+        Ok(self.render(services, execution, Some(fixed), &schemas, given, &SecretValues::default()).await?.0)
     }
 
     pub(crate) async fn render(
         &self,
         services: &Services,
         execution: &Execution,
+        fixed: Option<&FixedSettings>,
         action: &Object,
         mut given: Cow<'_, Object>,
         external: &SecretValues,
@@ -77,7 +90,10 @@ impl Plan {
         let authors = limited_authors_of_defaults(services, &self.action).await?;
         let (pack, mut config) = (&self.action.pack, Object::new());
         if self.wants_config {
-            let fixed = basis.settings(services).await?;
+            let fixed = match fixed {
+                Some(fixed) => fixed,
+                None => &basis.settings(services).await?,
+            };
             config = match authors.is_empty() {
                 true => Box::pin(config_context(services, fixed.of(pack), basis.principal, external)).await?,
                 false => Box::pin(limited_config_context(services, fixed.of(pack), basis.principal, &authors)).await?,

@@ -5,8 +5,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::execution::hosts::{Hosts, host_key, host_names};
+use model::execution::hosts::{Hosts, LABEL_SEPARATOR, host_key, host_names};
 use model::execution::remote_work::PLAYBOOK_ACTION;
+use model::host::selection::HostSelection;
 use model::schema::{item_schema, mask, property_schemas};
 use model::{Execution, Object, has_text};
 use serde_json::Value;
@@ -17,9 +18,6 @@ use crate::secrets::external_secrets::Placeholder;
 use crate::secrets::masking::{Masker, SecretTexts};
 use crate::services::catalog::Plan;
 use crate::{Result, Services};
-
-/// Precedes a second name for a host, as in `192.0.2.1 as web1`. Both are recorded.
-pub const LABEL_SEPARATOR: &str = " as ";
 
 /// Returns the texts that name hosts in the parameters, with masks for `secrets` and the values of secret parameters.
 pub fn in_parameters<'a>(
@@ -98,6 +96,16 @@ pub async fn record(services: &Services, claimed: &Execution, texts: &[String], 
         Ok(execution.hosts != known)
     });
     added.await.map(drop)
+}
+
+/// Gives an execution its registered hosts.
+pub(crate) fn set_selection(execution: &mut Execution, selection: Arc<HostSelection>, secrets: &SecretTexts) {
+    let mut known = execution.hosts.as_deref().cloned().unwrap_or_default();
+    known.retain(|name| !selection.skipped.contains_key(name));
+    // Those of an earlier selection are recorded already, unless they are secret or have succeeded before.
+    let added = Vec::from_iter(selection.hosts.keys().filter(|_| execution.selection.is_none()).cloned());
+    execution.hosts = extended(Some(&known), &added, secrets);
+    execution.selection = Some(selection);
 }
 
 /// Removes the hosts that have turned out to be secret.

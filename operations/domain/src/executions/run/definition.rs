@@ -30,9 +30,13 @@ impl Plan {
         if !paths.is_empty() {
             given.to_mut().extend(paths.clone());
         }
-        let (rendered, decrypted) = self.render(services, execution, &schemas, given, external.values()).await?;
+        let (rendered, decrypted) = self.render(services, execution, None, &schemas, given, external.values()).await?;
         let mut parameters = rendered.map_err(|error| external.explain(&error))?;
         external.complete(&mut parameters)?;
+        if let Some(selection) = &execution.selection {
+            selection.expand(&mut parameters.runner);
+            selection.expand(&mut parameters.action);
+        }
         if execution.restricted.is_some() {
             Box::pin(restricted::require_values(services, self, execution, &parameters)).await?;
         }

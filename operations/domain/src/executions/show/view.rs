@@ -80,6 +80,7 @@ pub async fn execution_parts(
         pool: execution.pool.unless_default().map(str::to_owned),
         hosts: execution.hosts.iter().filter(|_| wants("hosts")).flat_map(|hosts| hosts.names()).cloned().collect(),
         hosts_truncated: execution.hosts.as_ref().and_then(|hosts| hosts.is_truncated.then_some(true)),
+        skipped_hosts: execution.selection.iter().flat_map(|selection| selection.skipped.keys()).cloned().collect(),
         approved_by: execution.approved_by.clone(),
         root_action: execution.hosts.as_ref().and(execution.root_action.as_ref()).cloned(),
         parent: execution.parent,

@@ -9,7 +9,7 @@ use futures::future::BoxFuture;
 use model::{Action, Execution, Versioned};
 
 use crate::executions::StoredExecution;
-use crate::executions::admit::{choices, facts, renewal};
+use crate::executions::admit::{choices, facts, hosts, renewal};
 use crate::executions::basis::Basis;
 use crate::executions::basis::decision::{Verdict, decide};
 use crate::executions::control::hold;
@@ -37,6 +37,7 @@ async fn check(services: &Services, execution: &Versioned<Execution>) -> Result<
     if let Some(Verdict::Refuse(_)) = verdict {
         // The node that admitted it may be ahead of this one.
         services.catalog.forget::<Action>();
+        services.catalog.forget::<model::Host>();
         services.rbac.refresh();
         verdict = judge(services, execution).await?;
     }
@@ -49,6 +50,11 @@ async fn check(services: &Services, execution: &Versioned<Execution>) -> Result<
         }
         Some(Verdict::Wait) => {
             services.enqueue_execution(Queue::Schedule, Box::pin(review_window(services, execution)).await?).await
+        }
+        Some(Verdict::Reselect(selection)) => {
+            services
+                .enqueue_execution(Queue::Schedule, Box::pin(hosts::reselect(services, execution, selection)).await?)
+                .await
         }
         Some(Verdict::Ask(_)) | None => Box::pin(renewal::review(services, execution.id)).await?,
         Some(Verdict::Refuse(reason)) => {

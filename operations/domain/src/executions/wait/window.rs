@@ -82,15 +82,15 @@ async fn windows_of(services: &Services, execution: &Execution) -> Result<Vec<Wi
 }
 
 /// Returns `true` if the execution has an override whose user still has the permission.
-async fn is_overridden(services: &Services, execution: &Execution) -> Result<bool> {
+pub(crate) async fn is_overridden(services: &Services, execution: &Execution) -> Result<bool> {
     let Some(decision) = execution.context.window_override() else { return Ok(false) };
     let Some(user) = decision.user.as_deref() else { return Ok(true) };
-    if rights::can_override_window(services, user, &execution.action).await? {
+    if rights::can_override_window(services, user, execution.registered_action()).await? {
         return Ok(true);
     }
     // The node that took the override may be ahead of this one.
     services.rbac.refresh();
-    rights::can_override_window(services, user, &execution.action).await
+    rights::can_override_window(services, user, execution.registered_action()).await
 }
 
 /// Fails if a window would be its action's second while some node applies only one.
@@ -226,7 +226,7 @@ pub async fn add_override(services: &Services, id: Id, decision: &WindowOverride
         let tasks = Query::eq("parent", workflow.id).and(Condition::In("status", unfinished.collect()));
         for id in services.store.ids(Execution::COLLECTION, &tasks).await? {
             let Some(task) = services.store.read::<Execution>(id).await? else { continue };
-            if inherited_override(services, &workflow, &task.action).await?.is_none() {
+            if inherited_override(services, &workflow, task.registered_action()).await?.is_none() {
                 continue;
             }
             match store_override(services, id, decision).await {

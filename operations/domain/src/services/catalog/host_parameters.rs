@@ -1,15 +1,28 @@
 //! The parameters that name the hosts on which an action acts.
 
-use model::runner::{Capabilities, Control};
+use model::runner::Control;
 use model::{Object, has_text};
 use serde_json::{Value, json};
 
-/// Returns the schemas of the parameters that have `format: host` at some depth. That of a remote runner gets it here,
-/// because its definition is StackStorm's.
-pub(super) fn host_parameters(runner: &str, parameters: &Object) -> Object {
-    let of_runner = Capabilities::of_runner(runner).parameters().filter(|(_, control)| *control == Control::Hosts);
+/// Returns the schemas of the parameters that have `format: host` at some depth. Those of remote runners and bundled actions
+/// get it here, because their definitions are StackStorm's.
+pub(super) fn host_parameters(action: &model::Action, parameters: &Object) -> Object {
+    let declared = parameters.keys().filter(|name| action.control(name) == Control::Hosts);
     let may_mark = |schema: &Value| ["format", "host"].iter().all(|word| has_text(schema, &|text| text == *word));
     let marked = parameters.iter().filter(|(_, schema)| may_mark(schema));
     let marked = marked.map(|(name, schema)| (name.clone(), schema.clone()));
-    marked.chain(of_runner.map(|(name, _)| (name.to_owned(), json!({"format": "host"})))).collect()
+    marked.chain(declared.map(|name| (name.clone(), json!({"format": "host"})))).collect()
+}
+
+impl super::Plan {
+    /// Returns `true` if admission expands the selectors in a parameter. Other code wouldn't know how to reach the hosts.
+    pub fn takes_selectors(&self, name: &str) -> bool {
+        let Some(schema) = self.host_parameters.get(name) else { return false };
+        if self.is_workflow() {
+            return schema["format"] == "host" || schema["items"]["format"] == "host";
+        }
+        self.action.control(name) == Control::Hosts
+            && (self.action.capabilities().place == model::runner::Place::Ssh
+                || !self.runner.runner_parameters.contains_key(name))
+    }
 }

@@ -4,6 +4,7 @@
 mod cache;
 pub mod durations;
 mod host_parameters;
+pub mod hosts;
 mod policies;
 mod version;
 
@@ -65,7 +66,7 @@ impl Plan {
             action_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*action)))),
             runner_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*runner)))),
             wants_config: parameters.values().any(mentions_config),
-            host_parameters: host_parameters::host_parameters(&runner.name, &parameters),
+            host_parameters: host_parameters::host_parameters(&action, &parameters),
             parameters,
             action,
             runner,
@@ -270,12 +271,16 @@ impl Catalog {
         Ok(self.one::<PackDeployment>("pack", pack).await?.as_deref().map(registered_revision))
     }
 
+    fn may_be_stale(&self) -> bool {
+        self.events_lost_at.lock().is_some_and(|lost| lost.elapsed() < UNCACHED_AFTER_LOSS)
+    }
+
     pub async fn config(&self, pack: &str) -> Result<Option<Arc<Config>>, StoreError> {
         let cached =
             self.caches.content().configs.get(pack, async { Ok(Some(self.one("pack", pack).await?)) }).await?.flatten();
-        let may_be_stale = self.events_lost_at.lock().is_some_and(|lost| lost.elapsed() < UNCACHED_AFTER_LOSS);
+
         // A run with former settings could change the wrong hosts.
-        if may_be_stale && (cached.is_some() || self.config_schema(pack).await?.is_some()) {
+        if self.may_be_stale() && (cached.is_some() || self.config_schema(pack).await?.is_some()) {
             return Box::pin(self.one("pack", pack)).await;
         }
         Ok(cached)

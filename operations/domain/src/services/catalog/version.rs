@@ -70,6 +70,7 @@ pub(super) struct Caches {
     content: Mutex<Arc<Content>>,
     rules: Mutex<Arc<Rules>>,
     pub brakes: Cache<Arc<Brakes>>,
+    pub hosts: Cache<Arc<super::hosts::HostSummary>>,
     pub snapshots: Cache<Arc<ResourceSnapshot>>,
 }
 
@@ -88,6 +89,7 @@ impl Caches {
         let _content = affects(CONTENT).then(|| std::mem::take(&mut *self.content.lock()));
         let _rules = affects(RULES).then(|| std::mem::take(&mut *self.rules.lock()));
         self.brakes.clear_if(affects(BRAKES));
+        self.hosts.clear_if(affects(&[model::Host::COLLECTION]));
         self.snapshots.clear_if(changed == ResourceSnapshot::COLLECTION.name);
     }
 }

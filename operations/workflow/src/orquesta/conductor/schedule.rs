@@ -215,6 +215,10 @@ impl Conductor {
             .unwrap_or_else(|| with.expression.as_str().into());
         let list = evaluate_list(&written, &scope)?
             .ok_or_else(|| type_error(format!("The value of \"{}\" is not type of list.", with.expression)))?;
+        if let Some(hosts) = self.select_hosts(number, &list.value, &scope, env)? {
+            self.state.staged.entry(number).and_modify(|staged| staged.item_values = Some(hosts));
+            self.index.unstored.staged.insert(number);
+        }
         if list.is_untrusted {
             self.distrust_task(&id);
         }

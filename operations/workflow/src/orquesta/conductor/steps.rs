@@ -1,6 +1,10 @@
 //! The decisions and data that only [lists of steps](crate::steps) have.
 
-use expr::workflow::{EvalError, evaluate};
+use std::sync::Arc;
+
+use expr::KeyLookup;
+use expr::workflow::{EvalError, Scope, evaluate};
+use model::host::selector::has_selector;
 use model::{Json, JsonMap};
 use serde_json::{Value, json};
 
@@ -50,6 +54,31 @@ impl Conductor {
         };
         self.state.staged.entry(number).and_modify(|staged| staged.is_skipped = !runs);
         Ok(!runs)
+    }
+
+    /// Returns an item for each host if a step's `for_each` has selectors, unless it has its items already. In a list,
+    /// `group:wheel` is an ordinary text for a step without a host.
+    pub(super) fn select_hosts(
+        &self,
+        number: u64,
+        items: &[Value],
+        scope: &Scope<'_>,
+        env: Env<'_>,
+    ) -> Result<Option<Arc<[Value]>>, EvalError> {
+        let staged = &self.state.staged[&number];
+        let Some(step) = self.step(&staged.id).filter(|_| staged.item_values.is_none()) else { return Ok(None) };
+        let texts: Option<Vec<&str>> = items.iter().map(Value::as_str).collect();
+        let list = texts.map(|texts| texts.join(",")).filter(|list| has_selector(list));
+        let Some((list, written)) = list.zip(step.for_each.as_ref()) else { return Ok(None) };
+        if !step.has_item_as_host && !evaluate(written, scope)?.is_string() {
+            return Ok(None);
+        }
+        let message = match env.keys.select_hosts(&list, self.section().is_some()) {
+            KeyLookup::Value { value, .. } => return Ok(Some(value.split(',').map(Value::from).collect())),
+            KeyLookup::Refused(reason) => reason,
+            KeyLookup::Absent | KeyLookup::Unknown => "The hosts can't be selected.".to_owned(),
+        };
+        Err(EvalError { class: "ValueError", message })
     }
 
     /// Puts the file and line of its step before an error.

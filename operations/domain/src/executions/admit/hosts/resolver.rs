@@ -1,0 +1,183 @@
+//! Expands selectors. A group has the members with which the run first named it, or else the approved ones, or else the
+//! current ones.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use model::execution::Purpose;
+use model::execution::hosts::MAX_HOSTS;
+use model::host::selection::{HostSelection, SelectedHost};
+use model::host::selector::{HostItem, Selector};
+use model::{Execution, Host, Id, OwnedPrincipal};
+
+use super::checks;
+use super::cleanup::EarlierTasks;
+use crate::executions::basis::approved_hosts::ApprovedHosts;
+use crate::executions::record::large;
+use crate::hosts::{self, HostsByName};
+use crate::{DomainError, Result, Services};
+
+/// Maximum number of groups in one list.
+const MAX_GROUPS: usize = 200;
+
+pub(super) struct Resolver<'a> {
+    services: &'a Services,
+    execution: &'a Execution,
+    purpose: Purpose,
+    /// The selections of the workflows above, the innermost first.
+    above: Vec<Arc<HostSelection>>,
+    /// The record of the earliest approval that covers the work.
+    approved: Option<ApprovedHosts>,
+    earlier: EarlierTasks<'a>,
+    known: HostsByName,
+    pub selection: HostSelection,
+}
+
+impl<'a> Resolver<'a> {
+    /// `workflow` is the innermost one for whose task or step the hosts are.
+    pub async fn new(
+        services: &'a Services,
+        execution: &'a Execution,
+        mut workflow: Option<Id>,
+        purpose: Purpose,
+        selection: HostSelection,
+    ) -> Result<Self> {
+        let (mut above, mut approved) = (Vec::new(), None);
+        for level in 0..=execution.depth {
+            let Some(id) = workflow else { break };
+            let Some(found) = large::read(services, id).await? else { break };
+            if let Some(consent) = found.consents().first().filter(|_| level == 0) {
+                approved = Some(ApprovedHosts::of(services, consent).await?);
+            }
+            above.extend(found.selection.clone());
+            workflow = found.parent;
+        }
+        let earlier = EarlierTasks::of(services, execution, purpose).await?;
+        Ok(Self { services, execution, purpose, above, approved, earlier, known: HostsByName::new(), selection })
+    }
+
+    pub fn suppliers(&self) -> Vec<OwnedPrincipal> {
+        self.above.iter().flat_map(|selection| &selection.suppliers).cloned().collect()
+    }
+
+    /// Adds the hosts of a list to the selection. Returns its items in order, and the registered hosts among them.
+    pub async fn resolve(&mut self, list: &str, users: &BTreeSet<OwnedPrincipal>) -> Result<(Vec<String>, Vec<Host>)> {
+        let named = HashSet::<&str>::from_iter(HostItem::split(list).filter_map(|item| match item {
+            HostItem::Included(Selector::Host(name)) | HostItem::Excluded(Selector::Host(name)) => Some(name),
+            _ => None,
+        }));
+        let wanted = self.expand(list).await?;
+        let names = wanted.iter().filter_map(|item| Selector::host_in(item)).chain(named.iter().copied());
+        let unread = Vec::from_iter(BTreeSet::from_iter(names.filter(|name| !self.known.contains_key(*name))));
+        self.known.extend(hosts::named(self.services, unread).await?);
+        if let Some(name) = named.iter().filter(|name| !self.known.contains_key(**name)).min() {
+            return Err(DomainError::Invalid(format!(
+                "Host \"{name}\" isn't registered. `st2 host list` shows the hosts."
+            )));
+        }
+        let (mut items, mut selected) = (Vec::new(), Vec::new());
+        for item in wanted {
+            if let Some(name) = Selector::host_in(&item) {
+                let Some(host) = self.add(name, named.contains(name), users).await? else { continue };
+                selected.push(host);
+            }
+            items.push(item);
+        }
+        if items.is_empty() {
+            Err(checks::nothing_left(self.selection.skipped.iter().next()))
+        } else {
+            Ok((items, selected))
+        }
+    }
+
+    /// Returns the items without groups, exclusions and repetitions.
+    async fn expand(&mut self, list: &str) -> Result<Vec<String>> {
+        let (mut included, mut excluded, mut seen, mut groups) = (Vec::new(), HashSet::new(), HashSet::new(), 0);
+        for item in HostItem::split(list) {
+            let items = match item {
+                HostItem::Plain(text) if text.starts_with(['-', '!']) => {
+                    return Err(DomainError::Invalid(format!(
+                        "{text:?} isn't a host. To leave one out, write -host:NAME."
+                    )));
+                }
+                HostItem::Plain(text) => vec![text.to_owned()],
+                HostItem::Included(Selector::Group(group)) | HostItem::Excluded(Selector::Group(group)) => {
+                    groups += 1;
+                    self.members(group).await?.iter().map(|name| Selector::Host(name).to_string()).collect()
+                }
+                HostItem::Included(host) | HostItem::Excluded(host) => vec![host.to_string()],
+            };
+            match item {
+                HostItem::Excluded(_) => excluded.extend(items),
+                _ => included.extend(items.into_iter().filter(|item| seen.insert(item.clone()))),
+            }
+            if groups > MAX_GROUPS || included.len().max(excluded.len()) > MAX_HOSTS {
+                return Err(DomainError::Invalid(format!(
+                    "A list can select {MAX_HOSTS} hosts, and name {MAX_GROUPS} groups."
+                )));
+            }
+        }
+        included.retain(|item| !excluded.contains(item));
+        Ok(included)
+    }
+
+    async fn members(&mut self, group: &str) -> Result<Vec<String>> {
+        let pinned = self
+            .selection
+            .groups
+            .get(group)
+            .or_else(|| self.above.iter().find_map(|above| above.groups.get(group)))
+            .cloned();
+        let members = match (pinned, &self.approved) {
+            (Some(members), _) => members,
+            (None, Some(approved)) => approved.members(group),
+            (None, None) => {
+                let current = hosts::in_group(self.services, group).await?;
+                let names = current.keys().cloned().collect();
+                self.known.extend(current);
+                names
+            }
+        };
+        if members.is_empty() {
+            return Err(DomainError::Invalid(match self.approved {
+                Some(_) => format!("Group \"{group}\" had no hosts when the approval was requested."),
+                None => format!("No host is in group \"{group}\". `st2 host list` shows the hosts with their groups."),
+            }));
+        }
+        self.selection.groups.insert(group.to_owned(), members.clone());
+        Ok(members)
+    }
+
+    /// Returns `None` if the host is skipped.
+    async fn add(&mut self, name: &str, is_named: bool, users: &BTreeSet<OwnedPrincipal>) -> Result<Option<Host>> {
+        let Some(host) = self.known.get(name).cloned() else {
+            self.selection.skipped.insert(name.to_owned(), "deleted".to_owned());
+            return Ok(None);
+        };
+        checks::require_use(self.services, self.execution, users, &host).await?;
+        let is_used = self.earlier.have_used(name).await?;
+        // A workflow passes the members of its groups on by name.
+        let is_optional =
+            !is_named || self.above.iter().find_map(|above| above.hosts.get(name)).is_some_and(|host| host.is_optional);
+        let maintenance = host.maintenance_at(self.services.now()).filter(|_| !is_used);
+        // A host that has missed one step doesn't get the later ones.
+        let selections = self.above.iter().map(|above| &**above).chain([&self.selection]);
+        let missed = selections.filter(|_| !is_used).find_map(|selection| selection.skipped.get(name)).cloned();
+        if let Some(reason) = maintenance.map(ToString::to_string).or(missed).filter(|_| is_optional) {
+            self.selection.skipped.insert(name.to_owned(), reason);
+            return Ok(None);
+        }
+        if let Some(maintenance) = maintenance {
+            checks::require_override(self.services, self.execution, &host, maintenance).await?;
+        }
+        let approved = self
+            .approved
+            .as_ref()
+            .filter(|_| self.purpose == Purpose::Cleanup)
+            .and_then(|approved| approved.login(name));
+        let login = self.earlier.login(name).or(approved).unwrap_or_else(|| host.login.clone());
+        self.selection.hosts.entry(name.to_owned()).or_insert(SelectedHost { login, is_optional }).is_optional &=
+            is_optional;
+        Ok(Some(host))
+    }
+}

@@ -1,0 +1,81 @@
+//! Compares the hosts of a waiting execution with their present state.
+
+use std::sync::Arc;
+
+use model::Execution;
+use model::execution::Purpose;
+use model::host::selection::HostSelection;
+use model::runner::{Capabilities, Place};
+
+use super::checks;
+use crate::access::acting;
+use crate::executions::basis::decision::HostState;
+use crate::executions::basis::written_hosts::WrittenHosts;
+use crate::executions::record::hosts::set_selection;
+use crate::executions::{StoredExecution, update};
+use crate::secrets::masking::SecretTexts;
+use crate::{DomainError, Result, Services, hosts};
+
+pub(crate) async fn state(services: &Services, purpose: Purpose, execution: &Execution) -> Result<HostState> {
+    let is_remote = Capabilities::of_runner(&execution.runner_type).place == Place::Ssh;
+    if !is_remote && execution.hosts.is_none() && execution.selection.is_none() {
+        return Ok(HostState::Unchanged);
+    }
+    match Box::pin(review(services, purpose, execution)).await {
+        Err(error @ DomainError::Store(_)) => Err(error),
+        Err(reason) => Ok(HostState::Unusable(reason.to_string())),
+        state => state,
+    }
+}
+
+async fn review(services: &Services, purpose: Purpose, execution: &Execution) -> Result<HostState> {
+    if purpose == Purpose::Cleanup {
+        return Ok(HostState::Unchanged);
+    }
+    if services.catalog.hosts().await?.maintained.iter().any(|host| host.maintenance_at(services.now()).is_some()) {
+        checks::require_plain_in_service(
+            services,
+            execution,
+            purpose,
+            &WrittenHosts::of_stored(services, execution).await?,
+        )
+        .await?;
+    }
+    let Some(admitted) = execution.selection.as_deref() else { return Ok(HostState::Unchanged) };
+    let current = hosts::named(services, admitted.hosts.keys().map(String::as_str).collect()).await?;
+    let (execution, mut selection) = (&*acting::current(services, execution).await?, admitted.clone());
+    for list in admitted.lists.values() {
+        for name in Vec::from_iter(list.registered()) {
+            let host =
+                current.get(name).ok_or_else(|| DomainError::Invalid(format!("Host \"{name}\" was deleted.")))?;
+            checks::require_use(services, execution, &list.users, host).await?;
+            let Some(selected) = selection.hosts.get_mut(name) else { continue };
+            selected.login.clone_from(&host.login);
+            match host.maintenance_at(services.now()) {
+                Some(maintenance) if selected.is_optional => selection.skip(name, maintenance.to_string()),
+                Some(maintenance) => checks::require_override(services, execution, host, maintenance).await?,
+                None => {}
+            }
+        }
+    }
+    if selection.lists.values().any(|list| list.items.is_empty()) {
+        return Err(checks::nothing_left(selection.skipped.iter().next()));
+    }
+    Ok(if selection == *admitted { HostState::Unchanged } else { HostState::Changed(Arc::new(selection)) })
+}
+
+/// Stores the changed selection, unless another node has.
+pub(crate) async fn reselect(
+    services: &Services,
+    judged: &Execution,
+    selection: Arc<HostSelection>,
+) -> Result<StoredExecution> {
+    let stored = update(services, judged.id, |execution, _| {
+        let applies = execution.status.is_unclaimed() && execution.selection == judged.selection;
+        if applies {
+            set_selection(execution, selection.clone(), &SecretTexts::default());
+        }
+        Ok(applies)
+    });
+    stored.await
+}

@@ -1,0 +1,47 @@
+//! Records of the registered hosts that an approval covers.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::execution::coverage::Consent;
+use model::host::HostLogin;
+use model::host::selection::ApprovedHost;
+use model::{Execution, ResourceSnapshot};
+use serde::Deserialize as _;
+use store::Query;
+
+use super::baseline;
+use crate::{Feature, Result, Services, hosts};
+
+pub(crate) struct ApprovedHosts(Option<Arc<ResourceSnapshot>>);
+
+impl ApprovedHosts {
+    /// Returns the record for an approval of an execution: its own hosts, or all for a workflow, whose tasks may name any.
+    pub async fn record(services: &Services, guarded: &Execution) -> Result<Option<ResourceSnapshot>> {
+        let mut covered = BTreeMap::new();
+        if guarded.action_is_workflow && services.supports(Feature::HOSTS) {
+            let all = hosts::find(services, Query::all()).await?.into_iter();
+            covered.extend(all.map(|(name, host)| (name, ApprovedHost { login: host.login, groups: host.groups })));
+        } else if let Some(selection) = &guarded.selection {
+            let approved = |login: &HostLogin| ApprovedHost { login: login.clone(), groups: BTreeSet::new() };
+            covered.extend(selection.hosts.iter().map(|(name, host)| (name.clone(), approved(&host.login))));
+        }
+        Ok((!covered.is_empty()).then(|| ResourceSnapshot::new(serde_json::json!(covered))))
+    }
+
+    pub async fn of(services: &Services, consent: &Consent) -> Result<Self> {
+        let Some(id) = consent.hosts else { return Ok(Self(None)) };
+        Ok(Self(Some(baseline::snapshot(services, id).await?)))
+    }
+
+    pub fn login(&self, name: &str) -> Option<HostLogin> {
+        Some(ApprovedHost::deserialize(&self.0.as_ref()?.body[name]).ok()?.login)
+    }
+
+    pub fn members(&self, group: &str) -> Vec<String> {
+        let all = self.0.iter().filter_map(|snapshot| snapshot.body.as_object()).flatten();
+        let members =
+            all.filter(|(_, host)| ApprovedHost::deserialize(*host).is_ok_and(|host| host.groups.contains(group)));
+        members.map(|(name, _)| name.clone()).collect()
+    }
+}

@@ -1,0 +1,34 @@
+//! The little that work without selectors has to know about registered hosts.
+
+use std::sync::Arc;
+
+use model::{Host, Resource as _};
+use store::{Query, StoreError, StoreExt};
+
+use super::Catalog;
+
+#[derive(Debug, Default)]
+pub struct HostSummary {
+    pub has_hosts: bool,
+    /// The maintenance of some may be over.
+    pub maintained: Vec<Host>,
+}
+
+impl Catalog {
+    pub async fn hosts(&self) -> Result<Arc<HostSummary>, StoreError> {
+        let load = || async {
+            let has_hosts = self.store.count_up_to(Host::COLLECTION, &Query::all(), 1).await? > 0;
+            let maintained = if has_hosts {
+                self.store.find_all::<Host>(&Query::eq("maintenance", true)).await?
+            } else {
+                Vec::new()
+            };
+            Ok(Some(Arc::new(HostSummary {
+                has_hosts,
+                maintained: maintained.into_iter().map(|host| host.doc).collect(),
+            })))
+        };
+        let summary = if self.may_be_stale() { load().await? } else { self.caches.hosts.get("", load()).await? };
+        Ok(summary.unwrap_or_default())
+    }
+}
