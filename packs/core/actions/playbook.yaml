@@ -13,6 +13,8 @@ parameters:
     type: string
     description: Path of an inventory file or directory, or hosts such as "web1,web2,". Defaults to the one in Ansible's configuration.
     minLength: 1
+  hosts:
+    description: Registered hosts to run on, such as "group:web,-host:web3". Ansible gets their addresses and groups, but not their stored keys.
   limit:
     description: Host pattern, or list of hosts, to which the playbook is limited.
   addresses:

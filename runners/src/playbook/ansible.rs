@@ -11,6 +11,7 @@ use tokio::sync::watch;
 use super::events::Events;
 use super::jobs::MARK_VARIABLE;
 use super::parameters::Parameters;
+use super::selected_hosts::SelectedHosts;
 use super::ssh_defaults::SshDefaults;
 use super::workspace::Workspace;
 use crate::attempt_files;
@@ -34,6 +35,7 @@ const KEY_FILE: &str = "key";
 pub struct Ansible {
     pub playbook: PathBuf,
     pub workspace: Workspace,
+    pub selected: SelectedHosts,
     /// Each attempt has its own, because ssh would share a connection between different credentials.
     _sockets: Workspace,
     user: Option<SystemUser>,
@@ -59,6 +61,12 @@ impl Ansible {
         let sockets = Workspace::create(Path::new(SOCKETS_PARENT), user.as_ref()).await?;
         workspace.write("squall_events.py", include_str!("squall_events.py")).await?;
         let mut arguments = Vec::from_iter(parameters.inventory.iter().map(|source| format!("--inventory={source}")));
+        let mut selected = SelectedHosts::default();
+        if let Some(hosts) = &parameters.hosts {
+            selected = Box::pin(SelectedHosts::read(run, hosts)).await?;
+            arguments
+                .push(format!("--inventory={}", workspace.write("hosts.json", &selected.inventory()).await?.display()));
+        }
         for (option, name, text) in [
             ("--extra-vars=@", "variables.json", Some(&parameters.variables()?)),
             ("--private-key=", KEY_FILE, parameters.private_key.as_ref()),
@@ -86,7 +94,7 @@ impl Ansible {
         let environment = environment(run, user.as_ref(), workspace.path(), sockets.path()).await?;
         let directory = working_directory(run, parameters).await?;
         let playbook = directory.join(&parameters.playbook);
-        Ok(Self { playbook, workspace, _sockets: sockets, user, directory, arguments, environment })
+        Ok(Self { playbook, workspace, selected, _sockets: sockets, user, directory, arguments, environment })
     }
 
     pub fn start(

@@ -5,6 +5,7 @@ mod events;
 mod jobs;
 mod parameters;
 mod report;
+mod selected_hosts;
 mod ssh_defaults;
 mod workspace;
 
@@ -62,6 +63,7 @@ impl Runner for Playbook {
             _ if finished.exit == Exit::Code(0) => BTreeSet::new(),
             _ => jobs::outlast(run, &ansible, jobs.into_disconnected(), timeout.saturating_sub(began.elapsed())).await,
         };
+        report.explain_stored_keys(&ansible.selected);
         let mut outcome = report.into_outcome(finished, followed.err(), unconfirmed);
         if !earlier.is_empty()
             && let Some(hosts) = outcome.result.get("hosts").and_then(model::Json::into_fields)

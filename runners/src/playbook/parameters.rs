@@ -12,6 +12,7 @@ use crate::runner::{Attempt, AttemptError};
 pub struct Parameters {
     pub playbook: String,
     pub inventory: Option<String>,
+    pub hosts: Option<Value>,
     limit: Option<Value>,
     pub addresses: Option<BTreeMap<String, String>>,
     tags: Option<Value>,
@@ -40,6 +41,9 @@ impl Parameters {
     /// Returns the options that select what the playbook does.
     pub fn arguments<'a>(&self, excluded: impl Iterator<Item = &'a String>) -> Result<Vec<String>, AttemptError> {
         let mut limit = self.limit.as_ref().map(|value| selection("limit", value)).transpose()?;
+        if self.hosts.is_some() && limit.replace(format!("--limit={}", super::selected_hosts::GROUP)).is_some() {
+            return Err(AttemptError::new("Set either \"hosts\" or \"limit\". To leave a host out, write -host:NAME."));
+        }
         for host in excluded {
             let limit = limit.get_or_insert_with(|| "--limit=all".to_owned());
             // Once a pattern has a comma, Ansible no longer splits it at colons.

@@ -159,6 +159,22 @@ impl<'a> Report<'a> {
         Ok(())
     }
 
+    /// Explains the refused logins of hosts that the SSH runners would reach with a stored key.
+    pub fn explain_stored_keys(&mut self, selected: &super::selected_hosts::SelectedHosts) {
+        for (name, host) in &mut self.hosts {
+            if let Some(end) = &mut host.failure
+                && end.state == TaskState::Unreachable
+                && end.reason.contains("Permission denied")
+                && selected.has_stored_key(name)
+            {
+                end.reason.insert_str(
+                    0,
+                    "Playbooks can't use this host's stored key. Pass private_key, or authorize the node's key. ",
+                );
+            }
+        }
+    }
+
     /// `error` is the reason for which the node has stopped following the playbook.
     pub fn into_outcome(
         self,

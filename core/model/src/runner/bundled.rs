@@ -61,6 +61,7 @@ pub(super) fn find(reference: &str) -> Option<BundledAction> {
             &[
                 (AnsiblePath, &["playbook", "inventory", "cwd"]),
                 (AnsiblePattern, &["limit"]),
+                (Hosts, &["hosts"]),
                 (AnsibleVariables, &["extra_vars", "secret_vars"]),
                 (Safeguard, &["node_ssh_settings"]),
                 (Value, &["addresses", "tags", "check", "diff", "private_key", "vault_password", "vault_passwords"]),
