@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::output::{execution, value};
 use crate::terminal::{print_advice, print_line_to_stderr};
 
-/// Says on standard error if an execution waits for a window, an approval, a pool without runners or the workflow database.
+/// Says on standard error if an execution waits for a window, an approval, a host, a pool without runners or the workflow database.
 /// People at a terminal also learn of concurrency policies.
 pub async fn explain(context: &Context, document: &Value) {
     let status = execution::status(document);
@@ -21,6 +21,9 @@ pub async fn explain(context: &Context, document: &Value) {
     let Ok(wait) = context.client.call(GetExecutionWait { id }).await else { return };
     if let (Some(_), Some(message)) = (&wait.window, &wait.message) {
         print_line_to_stderr(&format!("{message} The execution starts then."));
+    }
+    if let Some(message) = wait.message.as_ref().filter(|_| wait.reason == Some(WaitReason::Policy)) {
+        print_line_to_stderr(message);
     }
     if let Some(approval) = wait.inquiry.filter(|_| status == "delayed") {
         print_line_to_stderr(&format!("Waiting for approval. To see the question, run: st2 inquiry get {approval}"));
@@ -39,4 +42,10 @@ pub async fn explain(context: &Context, document: &Value) {
             print_advice(&format!("Delayed by the policy {name}: position {} in its queue.", policy.ahead + 1));
         }
     }
+}
+
+/// Names the host and the other execution for which an execution waits.
+pub async fn locked_host(context: &Context, id: &str) -> Option<String> {
+    let wait = context.client.call(GetExecutionWait { id: id.to_owned() }).await.ok()?;
+    wait.message.filter(|_| wait.reason == Some(WaitReason::Policy))
 }

@@ -106,6 +106,14 @@ pub async fn wait_until(
             print_line_to_stderr(&format!("\n{reason}"));
             reason.clone_into(&mut shown_reason);
         }
+        if execution::status(&current) == "delayed"
+            && current.get("hosts").is_some()
+            && let Some(reason) =
+                crate::wait_reason::locked_host(context, id).await.filter(|reason| *reason != shown_reason)
+        {
+            print_line_to_stderr(&format!("\n{reason}"));
+            shown_reason = reason;
+        }
         let next_poll = Instant::now() + pause;
         pause = (pause * 3 / 2).min(MAX_POLL_INTERVAL);
         loop {

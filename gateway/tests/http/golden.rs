@@ -196,8 +196,8 @@ impl Replay {
         differences.retain(|text| text != ".runners: 0 instead of 14");
         // The pack has grown by an action since it was recorded.
         differences.retain(|text| text != ".actions: 24 instead of 23");
-        // Squall has two more types of policies.
-        differences.retain(|text| text != ".policy_types: 5 instead of 3");
+        // Squall has three more types of policies.
+        differences.retain(|text| text != ".policy_types: 6 instead of 3");
         self.compare_headers(recording, &ours.headers, &mut differences);
         self.lists += usize::from(self.compare_choice(recording, &body, &ours.headers, &mut differences));
         self.problems.extend(differences.into_iter().map(|text| format!("{name}: {text}")));

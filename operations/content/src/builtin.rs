@@ -59,7 +59,14 @@ mod tests {
         let policies: Vec<String> = policy_types().into_iter().map(|found| found.reference).collect();
         assert_eq!(
             policies,
-            ["action.concurrency", "action.concurrency.attr", "action.retry", "action.window", "action.approval"]
+            [
+                "action.concurrency",
+                "action.concurrency.attr",
+                "action.retry",
+                "action.window",
+                "action.approval",
+                "action.concurrency.host"
+            ]
         );
         assert!(policy_type_parameters("action.retry").is_some_and(|p| p.contains_key("max_retry_count")));
     }

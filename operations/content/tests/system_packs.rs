@@ -318,8 +318,8 @@ async fn packs_that_ran_on_stackstorm_register_unchanged() {
             "actions" => continue,
             // StackStorm 3.9 doesn't have `mistral-v2`, `mistral-api`, `approval`, `wait` and `signal`.
             "runners" => count.as_u64().unwrap() + 5,
-            // Nor `action.window` and `action.approval`.
-            "policy_types" => count.as_u64().unwrap() + 2,
+            // Nor `action.window`, `action.approval` and `action.concurrency.host`.
+            "policy_types" => count.as_u64().unwrap() + 3,
             _ => count.as_u64().unwrap(),
         };
         assert_eq!(counts[kind], expected, "{kind}: {counts}");

@@ -13,7 +13,7 @@ use futures::future::try_join_all;
 use model::{Id, Key, Permit};
 use store::{Condition, Query, StoreExt};
 
-use super::permit_steps::in_time;
+use super::permit_request::in_time;
 
 const KEYS_PER_QUERY: usize = 100;
 

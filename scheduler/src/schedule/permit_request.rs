@@ -6,12 +6,16 @@
 //! an execution may hold a later key but have lost an earlier one; therefore it releases the later ones whenever it has
 //! to wait.
 
+use std::time::Duration;
+
 use coordinator::{AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError, Grant};
 use domain::executions::wait::permits::Limit;
 use model::{Execution, GrantedPermit, Id, Timestamp};
 use tokio::time::Instant;
 
 use super::waiter_cache::CachedExecution;
+
+const COORDINATOR_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An execution that needs permits, and those that it was granted.
 ///
@@ -23,7 +27,7 @@ pub(super) struct PermitRequest {
     pub requested_at: Timestamp,
     /// Time at which this node began to acquire the permits.
     pub made_at: Instant,
-    /// Sorted by key, without duplicates.
+    /// Sorted by rank, without duplicates.
     pub limits: Vec<Limit>,
     /// The permits for the first of the limits.
     pub granted: Vec<GrantedPermit>,
@@ -41,7 +45,7 @@ pub(super) enum Acquired {
 
 impl PermitRequest {
     pub(super) fn new(execution: &Execution, mut limits: Vec<Limit>) -> Self {
-        limits.sort_by(|a, b| a.key.cmp(&b.key));
+        limits.sort_by(|a, b| a.rank().cmp(&b.rank()));
         limits.dedup_by(|a, b| a.key == b.key);
         Self {
             execution: execution.id,
@@ -70,18 +74,19 @@ impl PermitRequest {
         is_next
     }
 
-    /// Acquires the missing permits, one after the other.
+    /// Acquires the missing permits, one after the other. Each call has its own deadline, because there may be a
+    /// thousand.
     pub(super) async fn acquire(&mut self, coordinator: &dyn Coordinator) -> Result<Acquired, CoordinatorError> {
         let request = self.execution.to_string();
         while let Some(Limit { key, threshold, cancel }) = self.next_limit().cloned() {
             let call = AcquireRequest { key: key.clone(), limit: threshold, request: request.clone(), wait: !cancel };
-            match coordinator.acquire(call).await? {
+            match in_time(coordinator.acquire(call)).await? {
                 AcquireOutcome::Granted(grant) => {
                     self.add_grant(&key, grant);
                 }
                 AcquireOutcome::Queued => {
                     for later in &self.limits[self.granted.len() + 1..] {
-                        coordinator.release(&later.key, &request).await?;
+                        in_time(coordinator.release(&later.key, &request)).await?;
                     }
                     return Ok(Acquired::Queued);
                 }
@@ -89,7 +94,7 @@ impl PermitRequest {
                     let index = self.granted.len();
                     self.granted.clear();
                     for other in self.limits.iter().filter(|other| other.key != key) {
-                        coordinator.release(&other.key, &request).await?;
+                        in_time(coordinator.release(&other.key, &request)).await?;
                     }
                     return Ok(Acquired::Rejected(index));
                 }
@@ -124,11 +129,19 @@ impl Waiter {
     }
 }
 
+pub(super) async fn in_time<T, E: From<CoordinatorError>>(call: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+    let late = |_| Err(CoordinatorError::Unavailable("no answer in time".to_owned()).into());
+    tokio::time::timeout(COORDINATOR_TIMEOUT, call).await.unwrap_or_else(late)
+}
+
 #[cfg(test)]
 mod tests {
+    use std::sync::LazyLock;
+
     use coordinator::{GrantEvent, GrantStream, LocalCoordinator, PermitHolder};
     use futures::FutureExt;
     use proptest::prelude::*;
+    use tokio::runtime::{Builder, Runtime};
 
     use super::*;
 
@@ -156,6 +169,9 @@ mod tests {
 
     /// The result of a call of [`LocalCoordinator`], which never waits.
     fn now<T>(call: impl Future<Output = T>) -> T {
+        static TIMERS: LazyLock<Runtime> =
+            LazyLock::new(|| Builder::new_current_thread().enable_time().build().unwrap());
+        let _entered = TIMERS.enter();
         call.now_or_never().unwrap()
     }
 

@@ -16,13 +16,12 @@ use serde_json::json;
 use store::StoreExt;
 
 use super::key_checks::{KeyCheck, check_keys};
-use super::permit_request::{Acquired, PermitRequest, Waiter};
+use super::permit_request::{Acquired, PermitRequest, Waiter, in_time};
 use super::turns::Turn;
 use super::waiter_cache::CachedExecution;
 use super::{StepOutcome, Stored};
 use crate::Result;
 
-const COORDINATOR_TIMEOUT: Duration = Duration::from_secs(5);
 /// Number of times that permits are acquired while the coordinator may be wrong.
 const MAX_ATTEMPTS: u32 = 3;
 /// Recovery checks an execution that waits for a policy after this time, in case everything else failed. Each check
@@ -72,7 +71,7 @@ async fn try_acquire(
     turn: Turn,
 ) -> Result<Option<Stored>, PermitError> {
     let coordinator = services.coordinator.as_ref();
-    let mut acquired = turn.take(in_time(request.acquire(coordinator))).await?;
+    let mut acquired = turn.take(request.acquire(coordinator)).await?;
     for attempt in 1..=MAX_ATTEMPTS {
         match acquired {
             Acquired::Queued => return Ok(wait(services, request, known).await?),
@@ -102,7 +101,7 @@ async fn try_acquire(
             },
         }
         request.granted.clear();
-        acquired = in_time(request.acquire(coordinator)).await?;
+        acquired = request.acquire(coordinator).await?;
     }
     Err(CoordinatorError::Unavailable("it contradicts the store".to_owned()).into())
 }
@@ -186,9 +185,4 @@ pub(super) async fn reread(services: Arc<Services>, id: Id) -> StepOutcome {
         }
     }
     StepOutcome::Nothing
-}
-
-pub(super) async fn in_time<T, E: From<CoordinatorError>>(call: impl Future<Output = Result<T, E>>) -> Result<T, E> {
-    let late = |_| Err(CoordinatorError::Unavailable("no answer in time".to_owned()).into());
-    tokio::time::timeout(COORDINATOR_TIMEOUT, call).await.unwrap_or_else(late)
 }

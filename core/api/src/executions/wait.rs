@@ -20,7 +20,7 @@ pub type Waits = BTreeMap<String, Wait>;
 pub struct Wait {
     /// Null if the execution is running or completed.
     pub reason: Option<WaitReason>,
-    /// Explanation of an outage or a closed window.
+    /// Explanation of an outage, a closed window or a locked host.
     pub message: Option<String>,
     /// Number of earlier executions that also wait for a runner of its pool.
     pub ahead: Option<u64>,
@@ -67,6 +67,9 @@ pub struct PolicyWait {
     #[serde(rename = "ref")]
     pub reference: Option<String>,
     pub threshold: Option<i64>,
+    /// For the lock of a host, which belongs to no single policy: words such as `host web1`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lock: Option<String>,
     /// Up to 20 of the executions that hold the permits.
     pub holders: Vec<BlockingExecution>,
     /// Number of executions that have waited longer.

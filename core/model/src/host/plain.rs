@@ -7,7 +7,7 @@ use crate::execution::hosts::{LABEL_SEPARATOR, host_key, host_name};
 const SSH_PORT: u16 = 22;
 
 /// An item `[user@]address[:port][ as label]`, in lower case.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PlainHost {
     pub address: String,
     pub port: u16,

@@ -8,6 +8,7 @@ use auth::Permission;
 use domain::executions::control::pause;
 use domain::executions::pools;
 use domain::executions::record::unfinished;
+use domain::executions::wait::permits::host_locks;
 use model::execution::Blocker;
 use model::{Execution, ExecutionContext, Permit, Policy, Resource, Status, Timestamp};
 use store::{Condition, Order, Query as Find, StoreExt};
@@ -20,6 +21,8 @@ use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, que
 /// Maximum number of waiting executions that are searched for those ahead.
 const MAX_WAITERS: u64 = 1000;
 const MAX_HOLDERS: u64 = 20;
+/// Maximum number of locked hosts that are named.
+const MAX_LOCKS: u64 = 5;
 /// Maximum number of delayed tasks that are searched for a closed window.
 const MAX_TASKS: u64 = 10;
 /// Maximum number of executions ahead in the queue that are counted.
@@ -75,15 +78,15 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
     let is_active = |execution: &Execution| !execution.status.is_completed();
     let dependencies =
         if executions.iter().any(is_active) { ctx.gateway.options.readiness.check().await } else { Vec::new() };
-    let mut known: HashMap<&str, PolicyWait> = HashMap::new();
+    let mut known: HashMap<String, PolicyWait> = HashMap::new();
     let mut found = Vec::with_capacity(executions.len());
     for execution in executions {
         let mut policies = Vec::new();
         let window = if let Some(Blocker::Window(wait)) = execution.blocker(now) { Some(wait) } else { None };
         let closed = window.map(|wait| format!("The window of policy {} opens on {}.", wait.policy, wait.local_time));
         let keys = if window.is_some() { &[] } else { execution.waits_for.as_slice() };
-        for key in keys {
-            let mut policy = match known.entry(key.as_str()) {
+        for key in &blocking_keys(ctx, keys).await? {
+            let mut policy = match known.entry(key.clone()) {
                 Entry::Occupied(known) => known.get().clone(),
                 Entry::Vacant(place) => place.insert(policy(ctx, key).await?).clone(),
             };
@@ -93,14 +96,14 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
             policy.ahead = waiters.iter().filter(is_ahead).count() as u64;
             policies.push(policy);
         }
+        let closed = closed.or_else(|| policies.iter().find_map(describe_lock));
         let mut reason = reason(execution, now);
         let inquiry = pause::find_awaited(ctx.services(), execution).await?;
         let inquiry = inquiry.or(execution.awaited_approvals.first().copied().filter(|_| is_active(execution)));
         if inquiry.is_some() && execution.pause.is_none() {
             reason = Some(WaitReason::Response);
         }
-        let closed =
-            if reason == Some(WaitReason::Tasks) { window_of_task(ctx, execution, now).await? } else { closed };
+        let closed = if reason == Some(WaitReason::Tasks) { wait_of_task(ctx, execution, now).await? } else { closed };
         let outage = match reason {
             Some(WaitReason::Response | WaitReason::Pause | WaitReason::StartTime) => None,
             Some(WaitReason::Time | WaitReason::Signal) => None,
@@ -136,14 +139,41 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
     Ok(found)
 }
 
-/// Names the window for which one of a workflow's own tasks waits.
-async fn window_of_task(ctx: &RequestContext, workflow: &Execution, now: Timestamp) -> Result<Option<String>> {
+/// Returns the keys of policies, and a few of the hosts that other executions hold.
+async fn blocking_keys(ctx: &RequestContext, keys: &[String]) -> Result<Vec<String>> {
+    let (hosts, mut shown): (Vec<_>, Vec<_>) = keys.iter().cloned().partition(|key| host_locks::is_host_key(key));
+    if let Some(first) = hosts.first().cloned() {
+        let held = Find::filter(Condition::In("key", hosts.into_iter().map(Into::into).collect())).limit(MAX_LOCKS);
+        shown.extend(ctx.services().store.find_all::<Permit>(&held).await?.into_iter().map(|permit| permit.doc.key));
+        // An earlier execution has reserved it, and waits for another host.
+        shown.extend(shown.is_empty().then_some(first));
+    }
+    Ok(shown)
+}
+
+fn describe_lock(wait: &PolicyWait) -> Option<String> {
+    let host = wait.lock.as_ref()?;
+    Some(match wait.holders.first() {
+        Some(holder) => format!("Waiting for {host}, which execution {} ({}) is using.", holder.id, holder.action),
+        None => format!("Waiting for {host}, which an earlier execution is using or has reserved."),
+    })
+}
+
+/// Names the window or host for which one of a workflow's own tasks waits.
+async fn wait_of_task(ctx: &RequestContext, workflow: &Execution, now: Timestamp) -> Result<Option<String>> {
     let delayed = Find::eq("parent", workflow.id).and(Condition::Eq("status", Status::Delayed.into())).limit(MAX_TASKS);
-    let describe = |task: Execution| {
-        let wait = task.awaited_window(now)?;
-        Some(format!("A task waits for the window of policy {}, which opens on {}.", wait.policy, wait.local_time))
-    };
-    Ok(summaries(ctx.services(), delayed, describe).await?.pop())
+    for task in summaries(ctx.services(), delayed, |task| Some(without_data(task))).await? {
+        if let Some(wait) = task.awaited_window(now) {
+            return Ok(Some(format!(
+                "A task waits for the window of policy {}, which opens on {}.",
+                wait.policy, wait.local_time
+            )));
+        }
+        if let Some(key) = blocking_keys(ctx, &task.waits_for).await?.iter().find(|key| host_locks::is_host_key(key)) {
+            return Ok(describe_lock(&policy(ctx, key).await?));
+        }
+    }
+    Ok(None)
 }
 
 fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {
@@ -207,5 +237,12 @@ async fn policy(ctx: &RequestContext, key: &str) -> Result<PolicyWait> {
     };
     let holders = summaries(ctx.services(), Find::filter(Condition::IdIn(ids)), if_visible).await?;
     let threshold = policy.as_ref().and_then(|policy| policy.parameters.get("threshold")?.as_i64());
-    Ok(PolicyWait { reference: policy.map(|policy| policy.doc.reference), threshold, holders, ahead: 0 })
+    let lock = host_locks::is_host_key(key).then(|| host_locks::describe(key));
+    Ok(PolicyWait {
+        lock,
+        reference: policy.map(|policy| policy.doc.reference),
+        threshold: threshold.or(host_locks::is_host_key(key).then_some(1)),
+        holders,
+        ahead: 0,
+    })
 }

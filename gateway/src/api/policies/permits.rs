@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use api::policies::{GetPolicyPermits, PermitExecution, PolicyPermits};
 use auth::Permission;
+use domain::executions::wait::permits::host_locks;
 use model::{Execution, Permit, Policy, Status, Timestamp};
 use serde_json::Value;
 use store::{Condition, Order, Query, StoreExt};
@@ -23,8 +24,12 @@ impl Handler for GetPolicyPermits {
     async fn handle(self, ctx: RequestContext) -> Result<Response<PolicyPermits>> {
         let policy = ctx.by_ref::<Policy>().await?;
         let store = &ctx.services().store;
-        // Keys begin with the policy's id.
-        let prefix = policy.id.to_string();
+        // All policies for hosts share their permits.
+        let prefix = if policy.policy_type == host_locks::POLICY {
+            host_locks::KEY_PREFIX.to_owned()
+        } else {
+            policy.id.to_string()
+        };
         let permits = Query::filter(Condition::Prefix("key", prefix.clone())).limit(MAX_HOLDERS);
         let permits = store.find_all::<Permit>(&permits).await?;
         let ids = permits.iter().map(|permit| permit.execution).collect();

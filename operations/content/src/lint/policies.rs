@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::file_schemas::FileKind;
+use domain::executions::wait::permits::host_locks;
+use domain::services::catalog::host_parameters::host_parameters;
 use model::schema::validate_parameters;
 use model::suggest;
 use model::time::window::Window;
@@ -31,6 +33,12 @@ pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {
     }
     let Some(action) = known.resolve_action(reference, &policy.place.at("resource_ref"), findings) else { return };
     let signature = Signature { action: reference, parameters: known.parameters(action) };
+    if policy.text("/policy_type") == host_locks::POLICY && host_parameters(action, &signature.parameters).is_empty() {
+        let message = format!(
+            "This policy locks nothing, because no parameter of \"{reference}\" names hosts. Add one with format: host."
+        );
+        findings.warning(Code::IgnoredValue, policy.place.at("resource_ref"), message);
+    }
     // An action without parameters accepts any.
     let attributes = policy.content["parameters"]["attributes"].as_array().filter(|_| !signature.parameters.is_empty());
     for name in attributes.into_iter().flatten().filter_map(Value::as_str) {

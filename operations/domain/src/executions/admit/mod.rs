@@ -166,6 +166,7 @@ pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
             services.require(Feature::EXEMPT_SCHEDULES)
         }
         approval_policy::POLICY if policy.parameters.contains_key(REMIND) => services.require(Feature::REMINDERS),
+        crate::executions::wait::permits::host_locks::POLICY => services.require(Feature::HOSTS),
         approval_policy::POLICY | window::POLICY => services.require(Feature::START_POLICIES),
         _ => Ok(()),
     }

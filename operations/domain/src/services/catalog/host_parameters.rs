@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 /// Returns the schemas of the parameters that have `format: host` at some depth. Those of remote runners and bundled actions
 /// get it here, because their definitions are StackStorm's.
-pub(super) fn host_parameters(action: &model::Action, parameters: &Object) -> Object {
+pub fn host_parameters(action: &model::Action, parameters: &Object) -> Object {
     let declared = parameters.keys().filter(|name| action.control(name) == Control::Hosts);
     let may_mark = |schema: &Value| ["format", "host"].iter().all(|word| has_text(schema, &|text| text == *word));
     let marked = parameters.iter().filter(|(_, schema)| may_mark(schema));

@@ -3,7 +3,7 @@
 
 mod cache;
 pub mod durations;
-mod host_parameters;
+pub mod host_parameters;
 pub mod hosts;
 mod policies;
 mod version;

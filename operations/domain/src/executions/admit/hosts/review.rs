@@ -12,6 +12,7 @@ use crate::access::acting;
 use crate::executions::basis::decision::HostState;
 use crate::executions::basis::written_hosts::WrittenHosts;
 use crate::executions::record::hosts::set_selection;
+use crate::executions::wait::permits::host_locks;
 use crate::executions::{StoredExecution, update};
 use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services, hosts};
@@ -29,6 +30,7 @@ pub(crate) async fn state(services: &Services, purpose: Purpose, execution: &Exe
 }
 
 async fn review(services: &Services, purpose: Purpose, execution: &Execution) -> Result<HostState> {
+    host_locks::require_lockable(services, execution).await?;
     if purpose == Purpose::Cleanup {
         return Ok(HostState::Unchanged);
     }

@@ -1,10 +1,12 @@
 //! Concurrency policies, applied to one execution.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use model::{Execution, Id, Object, Policy};
 use serde_json::Value;
 
+use super::host_locks;
 use crate::executions::record::secrets;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result, Services};
@@ -15,7 +17,7 @@ const ATTRIBUTE_CONCURRENCY_POLICY: &str = "action.concurrency.attr";
 /// A concurrency policy as it applies to one execution.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limit {
-    /// The policy's id and, for attribute policies, a hash of the values.
+    /// The policy's id and, for attribute policies, a hash of the values. For a host, its [own key](host_locks).
     pub key: String,
     pub threshold: u32,
     /// Cancel an execution over the threshold instead of letting it wait.
@@ -23,6 +25,11 @@ pub struct Limit {
 }
 
 impl Limit {
+    /// Returns its place in the order in which all executions request their permits.
+    pub fn rank(&self) -> (bool, &str) {
+        (!host_locks::is_host_key(&self.key), &self.key)
+    }
+
     pub fn policy_id(&self) -> Option<model::Id> {
         self.key.split(':').next()?.parse().ok()
     }
@@ -42,15 +49,18 @@ pub(super) fn threshold_of(policy: &Policy) -> Option<u32> {
 pub(super) async fn lacks_permit(services: &Services, execution: &Execution) -> Result<bool> {
     let is_held = |policy: &Policy| execution.permits.iter().any(|held| held.key.starts_with(&policy.id.to_string()));
     let policies = services.catalog.policies_of(&execution.action).await?;
-    Ok(policies.iter().any(|policy| threshold_of(policy).is_some() && !is_held(policy)))
+    let held = BTreeSet::from_iter(execution.permits.iter().map(|permit| &permit.key));
+    let lacks_host = host_locks::limits(services, execution).await?.iter().any(|limit| !held.contains(&limit.key));
+    Ok(lacks_host || policies.iter().any(|policy| threshold_of(policy).is_some() && !is_held(policy)))
 }
 
 /// Returns the limits that the action's enabled policies put on this execution.
 pub async fn limits_for(services: &Services, execution: &Execution) -> Result<Vec<Limit>> {
     let policies = services.catalog.policies_of(&execution.action).await?;
     let by_attributes = policies.iter().filter(|policy| policy.policy_type == ATTRIBUTE_CONCURRENCY_POLICY);
+    let of_hosts = host_locks::limits(services, execution).await?;
     if !policies.iter().any(|policy| is_concurrency(policy)) {
-        return Ok(Vec::new());
+        return Ok(of_hosts);
     }
     // An execution whose parameters can't be read fails as soon as it runs.
     let given = secrets::parameters(services, execution).unwrap_or_else(|_| execution.parameters.object());
@@ -61,7 +71,7 @@ pub async fn limits_for(services: &Services, execution: &Execution) -> Result<Ve
         true => Cow::Borrowed(&*given),
         false => Cow::Owned(effective_parameters(services, execution, &given).await?),
     };
-    Ok(policies.iter().filter_map(|policy| limit(policy, execution, &given, &parameters)).collect())
+    Ok(policies.iter().filter_map(|policy| limit(policy, execution, &given, &parameters)).chain(of_hosts).collect())
 }
 
 /// Returns the parameters with which the execution runs. If they can't be determined, the execution fails as soon as it

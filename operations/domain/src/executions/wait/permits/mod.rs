@@ -8,6 +8,7 @@
 //! both sides of a key agree again after a lost release or a loss of the coordinator's state.
 
 mod admit;
+pub mod host_locks;
 mod limits;
 mod reconcile;
 mod releases;

@@ -69,12 +69,13 @@ pub async fn reconcile(services: &Services, key: &str, limit: u32) -> Result<Rec
 pub async fn reconcile_all(services: &Services) -> Result<(), PermitError> {
     for key in services.store.distinct(Permit::COLLECTION, "key", &Query::all(), MAX_RECONCILED_KEYS).await? {
         let Key::Text(key) = key else { continue };
-        // Keys begin with the policy's id. Without the policy, no permit is granted.
+        // A host has one permit. Other keys begin with the policy's id, and have none without the policy.
         let policy = match key.split(':').next().and_then(|id| id.parse::<Id>().ok()) {
             Some(id) => services.store.read::<Policy>(id).await?,
             None => None,
         };
-        let threshold = policy.and_then(|policy| threshold_of(&policy)).unwrap_or(0);
+        let threshold =
+            policy.and_then(|policy| threshold_of(&policy)).unwrap_or(super::host_locks::is_host_key(&key).into());
         reconcile(services, &key, threshold).await?;
     }
     Ok(())
