@@ -63,6 +63,7 @@ impl Default for Registry {
             pack_management::ACTIONS.split(' ').map(|action| (action, packs.clone())).collect();
         native.insert(chat_result::ACTION, Arc::new(chat_result::ChatResult));
         native.insert(NOTIFY_ACTION, Arc::new(notify::Notify));
+        native.insert(model::host::login_test::TEST_ACTION, Arc::new(remote::test_host::TestHost));
         native.insert(PLAYBOOK_ACTION, Arc::new(playbook::Playbook));
         native.insert(remote::wait_for_ssh::ACTION, Arc::new(remote::wait_for_ssh::WaitForSsh));
         Self { runners: runners.collect(), native }

@@ -1,5 +1,6 @@
 //! `st2 host`: manages registered hosts.
 
+mod login_test;
 mod sync;
 mod view;
 
@@ -42,6 +43,12 @@ pub fn commands() -> Vec<Command> {
         ),
         Command::new("get", "Show a host, and who may use it", [columns(), name()], view::get),
         Command::new("set", "Add a host, or change the given settings; an empty value removes one", settings, set),
+        Command::new(
+            "test",
+            "Test the login to a host, step by step",
+            [name(), option("--pool", "Pool to connect from")],
+            login_test::test,
+        ),
         Command::new("trust", "Replace the trusted key of a host", [name(), fingerprint], trust),
         Command::new("maintenance", "Take a host out of service, or put it back", period, maintenance),
         sync::command(),

@@ -1,5 +1,6 @@
 //! Registered hosts.
 
+pub use model::host::login_test::{CheckState, LoginTest};
 pub use model::host::{Host, HostSettings};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,6 +14,7 @@ endpoints! {
     GetHost { name }: Api GET "/hosts/{name}" => HostDetails;
     SetHost { name }: Api PUT "/hosts/{name}", body: HostSettings => Host;
     DeleteHost { name }: Api DELETE "/hosts/{name}" => Empty, status: NO_CONTENT;
+    TestHost { name }: Api POST "/hosts/{name}/test", query: HostTestQuery => LoginTest;
     TrustHostKey { name }: Api POST "/hosts/{name}/trust", body: TrustedKey => Host;
     StartMaintenance { name }: Api PUT "/hosts/{name}/maintenance", body: NewMaintenance => Host;
     EndMaintenance { name }: Api DELETE "/hosts/{name}/maintenance" => Host;
@@ -86,4 +88,10 @@ pub struct HostChoice {
     pub hosts: usize,
     /// Number of those that are in maintenance.
     pub in_maintenance: usize,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct HostTestQuery {
+    /// The pool from which to connect.
+    pub pool: Option<String>,
 }

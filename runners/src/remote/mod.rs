@@ -22,6 +22,7 @@ pub mod step;
 pub mod sudo_call;
 pub mod sweep;
 pub mod target;
+pub mod test_host;
 pub mod upload;
 pub mod wait_for_ssh;
 pub mod workspace;

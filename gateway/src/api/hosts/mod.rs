@@ -1,12 +1,13 @@
 //! Registered hosts. Only administrators change them, because a host's groups and address decide who reaches which machine.
 
 mod choices;
+mod login_test;
 mod maintenance;
 
 use api::Empty;
 use api::hosts::{
     DeleteHost, EndMaintenance, GetHost, Host, HostAccess, HostAccessKind, HostDetails, ListHostChoices, ListHosts,
-    SetHost, StartMaintenance, TrustHostKey,
+    SetHost, StartMaintenance, TestHost, TrustHostKey,
 };
 use auth::{Permission, Target};
 use domain::hosts::{self, trust};
@@ -21,7 +22,17 @@ use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, Ro
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
-    routes_of![ListHosts, GetHost, SetHost, DeleteHost, TrustHostKey, StartMaintenance, EndMaintenance, ListHostChoices]
+    routes_of![
+        ListHosts,
+        TestHost,
+        GetHost,
+        SetHost,
+        DeleteHost,
+        TrustHostKey,
+        StartMaintenance,
+        EndMaintenance,
+        ListHostChoices
+    ]
 }
 
 fn can(ctx: &RequestContext, permission: Permission, host: &Host) -> bool {

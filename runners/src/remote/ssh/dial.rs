@@ -49,7 +49,12 @@ impl Dialer {
     }
 
     pub async fn open(&self, route: &Route) -> Result<Link, ConnectError> {
-        self.open_until(route, Deadline { at: Instant::now() + self.timeout, timeout: self.timeout }).await
+        self.open_within(route, self.timeout).await
+    }
+
+    pub async fn open_within(&self, route: &Route, limit: Duration) -> Result<Link, ConnectError> {
+        let timeout = self.timeout.min(limit);
+        self.open_until(route, Deadline { at: Instant::now() + timeout, timeout }).await
     }
 
     pub fn open_until<'a>(&'a self, route: &'a Route, deadline: Deadline) -> BoxFuture<'a, Result<Link, ConnectError>> {

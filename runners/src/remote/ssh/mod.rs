@@ -10,6 +10,7 @@ mod banner;
 mod config;
 mod connection;
 mod credentials;
+mod diagnosis;
 mod dial;
 mod encrypted_pem;
 mod error;

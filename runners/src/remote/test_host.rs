@@ -1,0 +1,111 @@
+//! `core.test_host`: tests the login to a registered host. A failed login is its finding, so it raises no alert.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use domain::Denial;
+use model::host::login_test::{LoginCheck, LoginStep, LoginTest};
+use model::host::selector::Selector;
+use model::{Host, Object, Status};
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use super::greeting::Proof;
+use super::line::Line;
+use super::ssh::{Connection, RegisteredHosts};
+use super::step;
+use crate::python_script::outcome::native_result;
+use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
+use crate::shell::execute::text;
+
+const SUDO_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub struct TestHost;
+
+#[async_trait]
+impl Runner for TestHost {
+    async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
+        let name = text(&run.parameters.action, "name").unwrap_or_default();
+        let host = domain::hosts::read(run.services, Selector::host_in(name).unwrap_or(name)).await?.doc;
+        require_right(run, &host).await?;
+        let mut stop = run.stop.clone();
+        tokio::select! {
+            tested = Box::pin(test(run, &host)) => Ok(AttemptOutcome::new(Status::Succeeded, native_result(Ok(json!(tested?)), ""))),
+            reason = stop.next() => Ok(AttemptOutcome::new(reason.status(), Value::Null)),
+        }
+    }
+}
+
+async fn require_right(run: &Attempt<'_>, host: &Host) -> Result<(), AttemptError> {
+    let user = run.execution.context.principal().unwrap_or(run.services.system_user());
+    if let Some(rights) = run.services.rbac.rights()
+        && !rights.can_use_host(user, host).await?
+        && !rights.can_maintain_host(user, host).await?
+    {
+        return Err(Denial::Host { user: user.to_string(), host: host.name.clone() }.into());
+    }
+    Ok(())
+}
+
+async fn test(run: &Attempt<'_>, host: &Host) -> Result<LoginTest, AttemptError> {
+    let mut checks = Vec::new();
+    let login = log_in(run, host, &mut checks).await?;
+    if let Some(check) = checks.iter_mut().find(|check| check.step == LoginStep::HostKey)
+        && let Some(key) = domain::hosts::read(run.services, &host.name).await?.host_keys.first()
+    {
+        check.message =
+            format!("{} is trusted{}", key.fingerprint, if host.host_keys.is_empty() { " from now on" } else { "" });
+    }
+    match &login {
+        Ok(connection) => checks.push(check_sudo(connection).await),
+        Err(failed) => checks.push(failed.clone()),
+    }
+    if login.is_ok() && host.key.is_some() {
+        checks.extend(check_node_key(run, host).await?);
+    }
+    Ok(LoginTest { node: run.host.options.hostname.clone(), succeeded: login.is_ok(), checks })
+}
+
+async fn log_in(
+    run: &Attempt<'_>,
+    host: &Host,
+    checks: &mut Vec<LoginCheck>,
+) -> Result<Result<Connection, LoginCheck>, AttemptError> {
+    let parameters = Object::from_iter([("hosts".to_owned(), Selector::Host(&host.name).to_string().into())]);
+    let registered = RegisteredHosts::new(run.services, vec![host.clone()], &parameters).await?;
+    let destination =
+        run.host.ssh.destinations(&parameters, &registered, None, &run.execution.id.to_string()).await?.pop();
+    let destination = destination.ok_or_else(|| AttemptError::new("No host to test."))?;
+    Ok(Box::pin(run.host.ssh.diagnose(host, destination.route, checks)).await)
+}
+
+async fn check_sudo(connection: &Connection) -> LoginCheck {
+    // Like the runners, it asks for a terminal, which `requiretty` needs.
+    let line = Line { wants_terminal: true, ..Line::script("sudo -n bash -c true") };
+    let exit_code = async {
+        let channel = step::start(connection, &line).await.ok()?;
+        step::finish(&mut channel.split().0, &Proof::default()).await.code
+    };
+    let reason = match timeout(SUDO_TIMEOUT, exit_code).await {
+        Ok(Some(0)) => return LoginStep::Sudo.ok("Works without a password"),
+        Ok(Some(127)) => "sudo isn't installed",
+        Ok(Some(_)) => "sudo asks for a password, or doesn't allow this user to run bash",
+        _ => "The host didn't answer the command",
+    };
+    LoginStep::Sudo.warning(
+        reason,
+        "This matters only for actions with sudo. Give the user a NOPASSWD rule in sudoers, or pass sudo_password.",
+    )
+}
+
+/// Returns `None` if the second login fails before the host has decided about the key.
+async fn check_node_key(run: &Attempt<'_>, host: &Host) -> Result<Option<LoginCheck>, AttemptError> {
+    Ok(match log_in(run, &Host { key: None, ..host.clone() }, &mut Vec::new()).await? {
+        Ok(_) => Some(LoginStep::NodeKey.warning(
+            "The host also accepts the node's own key, so its plain address works without any right on the host",
+            "Remove the node's key from its authorized_keys, unless playbooks or other actions still need it.",
+        )),
+        Err(failed) => (failed.step == LoginStep::Login)
+            .then(|| LoginStep::NodeKey.ok("The node has no key of its own that this account accepts")),
+    })
+}
