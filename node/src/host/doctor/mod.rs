@@ -107,7 +107,7 @@ pub async fn run(node: &LocalNode) -> Result<()> {
             findings.push(secrets::check(&api, &key_file).await);
             findings.extend(references::check(&api).await);
             findings.extend(outbox::check(&api).await);
-            findings.extend(teams::check(&api, &shared_users).await);
+            findings.extend(teams::check(&api, &shared_users, config.as_ref().map(|config| &config.ssh)).await);
             findings.extend(rights::check(&api, config.as_ref()).await);
             findings.extend(upgrade::check(&api).await);
             findings

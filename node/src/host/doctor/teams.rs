@@ -2,6 +2,7 @@
 
 use api::teams::{ListTeams, Team};
 use runners::process::SystemUser;
+use runners::remote::options::SshOptions;
 
 use super::Finding;
 use crate::api_client::ApiClient;
@@ -9,7 +10,7 @@ use crate::api_client::ApiClient;
 const TOPIC: &str = "teams";
 
 /// Returns a finding for each team. `shared_users` run the code of packs without a team.
-pub(super) async fn check(api: &ApiClient, shared_users: &[String]) -> Vec<Finding> {
+pub(super) async fn check(api: &ApiClient, shared_users: &[String], ssh: Option<&SshOptions>) -> Vec<Finding> {
     let teams = match api.call(ListTeams).await {
         Ok(teams) => teams,
         Err(error) => {
@@ -27,7 +28,39 @@ pub(super) async fn check(api: &ApiClient, shared_users: &[String]) -> Vec<Findi
             ),
         });
     }
+    findings.extend(teams.iter().filter_map(|team| node_keys(team, ssh?)));
     findings
+}
+
+/// Warns of the two ways in which a team outside `ssh.teams` can still use the node's keys.
+fn node_keys(team: &Team, ssh: &SshOptions) -> Option<Finding> {
+    let name = &team.name;
+    if ssh.lends_credentials_to(Some(name)) {
+        return None;
+    }
+    let remote = team.uses.iter().find(|used| {
+        used.matches("core.remote") || used.matches("core.remote_sudo") || used.as_str().starts_with("linux.")
+    });
+    let has_keys = ssh.key_file.is_some() || ssh.config_file.is_some();
+    match remote.filter(|_| has_keys) {
+        Some(used) => Some(Finding::warning(
+            TOPIC,
+            format!(
+                "{name} isn't in ssh.teams, but its members can log in with the node's keys by running {used} themselves"
+            ),
+            "Remove it from the team's uses, or give the hosts stored keys and remove the node's key from them.",
+        )),
+        None => ssh.config_file.as_ref().map(|file| {
+            Finding::note(
+                TOPIC,
+                format!(
+                    "{name} isn't in ssh.teams, but can tunnel through jump hosts that have an IdentityFile in {}",
+                    file.display()
+                ),
+                "Limit those tunnels with PermitOpen on the jump hosts.",
+            )
+        }),
+    }
 }
 
 fn separation(team: &Team, teams: &[Team], shared_users: &[String]) -> Finding {
