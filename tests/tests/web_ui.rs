@@ -53,6 +53,7 @@ browser_tests! {
     failure: "failure",
     flow_control: "flowControl",
     handover: "handover",
+    hosts: "hosts",
     jobs: "jobs",
     list: "list",
     live: "live",

@@ -5,7 +5,7 @@ const ORDER = `
   platform preference api session teams permissions status time ui
   live settings catalog datastore form pools definitions
   sensors audit access rules policies schedules inquiries execution packs actions executions
-  cluster workflows events authoring webhooks designer rerun overview
+  cluster hosts workflows events authoring webhooks designer rerun overview
   frame router style main`
   .trim()
   .split(/\s+/);

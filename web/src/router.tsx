@@ -241,6 +241,27 @@ const clusterRoute = createRoute({
   component: ClusterPage,
 });
 
+const hostPages = () => import("./hosts/pages.ts");
+
+const hostsRoute = createRoute({
+  getParentRoute: () => root,
+  path: "/hosts",
+  validateSearch: parseText,
+  component: lazyRouteComponent(hostPages, "HostsPage"),
+});
+
+const hostRoute = createRoute({
+  getParentRoute: () => root,
+  path: "/hosts/$name",
+  component: lazyRouteComponent(hostPages, "HostPage"),
+});
+
+const sshKeysRoute = createRoute({
+  getParentRoute: () => root,
+  path: "/ssh-keys",
+  component: lazyRouteComponent(hostPages, "SshKeysPage"),
+});
+
 const accessPages = () => import("./access/pages.ts");
 
 const accessRoute = createRoute({
@@ -373,6 +394,9 @@ export function createAppRouter() {
       sensorsRoute,
       sensorRoute,
       clusterRoute,
+      hostsRoute,
+      hostRoute,
+      sshKeysRoute,
       accessRoute,
       usersRoute,
       userRoute,

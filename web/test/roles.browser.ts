@@ -69,7 +69,7 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
   const linksOf = (page: Page) =>
     page.getByRole("navigation", { name: "Pages" }).getByRole("listitem").getByRole("link");
 
-  const seenByAll = ["Overview", "Executions", "Datastore", "Cluster"];
+  const seenByAll = ["Overview", "Executions", "Datastore", "Cluster", "Hosts"];
   const seenByObservers = [
     "Approvals",
     "Schedules",

@@ -13,6 +13,7 @@ export const KINDS = {
   policy: "policies",
   policy_type: "policy types",
   pool: "pools",
+  host: "hosts",
   rule: "rules",
   rule_enforcement: "rule enforcements",
   runner_type: "runners",

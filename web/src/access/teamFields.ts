@@ -19,6 +19,7 @@ const SCHEMAS: Record<keyof Team, Schema> = {
   keys: list("Datastore keys", "Names or prefixes, such as db.*."),
   webhooks: list("Webhooks", "URLs or prefixes, such as db/*."),
   pools: list("Pools", "Pools that the team may use."),
+  hosts: list("Hosts", "Registered hosts that its actions may use, such as group:web or host:db1."),
   uses: list("Uses", "Actions of packs without a team, such as core.http or slack.*."),
   offers: list(
     "Offers",

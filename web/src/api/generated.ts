@@ -1325,6 +1325,138 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/host_choices": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the groups and hosts that the caller's runs may use.
+         * @description Needs: A login.
+         */
+        get: operations["get_host_choices"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/hosts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the hosts that the caller may view.
+         * @description Needs: A login.
+         */
+        get: operations["get_hosts"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/hosts/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a host, and those who may use it.
+         * @description Needs: The permission `host_view`.
+         */
+        get: operations["get_hosts_name"];
+        /**
+         * Add a host, or replace its settings.
+         * @description Needs: An administrator's login.
+         */
+        put: operations["put_hosts_name"];
+        post?: never;
+        /**
+         * Delete a host.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_hosts_name"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/hosts/{name}/maintenance": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Put a host into maintenance.
+         * @description Needs: The permission `host_maintain`.
+         */
+        put: operations["put_hosts_name_maintenance"];
+        post?: never;
+        /**
+         * End the maintenance of a host.
+         * @description Needs: The permission `host_maintain`.
+         */
+        delete: operations["delete_hosts_name_maintenance"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/hosts/{name}/test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Test the login to a host. Needs host_use or host_maintain.
+         * @description Needs: The permission `host_view`.
+         */
+        post: operations["post_hosts_name_test"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/hosts/{name}/trust": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Replace the trusted key of a host.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_hosts_name_trust"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/inquiries": {
         parameters: {
             query?: never;
@@ -3141,6 +3273,54 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/ssh_keys": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the public halves of the stored SSH keys.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_ssh_keys"];
+        put?: never;
+        /**
+         * Generate an SSH key.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_ssh_keys"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/ssh_keys/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the public half of an SSH key.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_ssh_keys_name"];
+        put?: never;
+        post?: never;
+        /**
+         * Delete an SSH key that no host uses.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_ssh_keys_name"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/teams": {
         parameters: {
             query?: never;
@@ -4542,6 +4722,8 @@ export interface components {
         ChatRoute: {
             channel: string;
         };
+        /** @enum {string} */
+        CheckState: "ok" | "warning" | "failed";
         /** @description A permitted value of a parameter. */
         Choice: {
             /** @description A string, a number or a boolean. */
@@ -4971,6 +5153,8 @@ export interface components {
             hosts?: string[];
             /** @description Set if it acts on more hosts than can be recorded. */
             hosts_truncated?: boolean | null;
+            /** @description Members of its groups that were left out, such as for maintenance. */
+            skipped_hosts?: string[];
             /** @description The users who approved it: by a policy, earlier in a workflow above it, or in one of its own tasks. */
             approved_by?: string[];
             /** @description For a task with `hosts`: the ref of the outermost workflow. */
@@ -5215,6 +5399,94 @@ export interface components {
         };
         /** @enum {string} */
         HistoryKind: "executions" | "trigger-instances" | "rule-enforcements" | "tokens";
+        /** @description The machine and the account that a host's name stands for. */
+        Host: {
+            id: string;
+            name: string;
+            created_at: string;
+            /** @description The host's name by default. */
+            address?: string | null;
+            /** Format: uint16 */
+            port?: number | null;
+            user?: string | null;
+            /** @default [] */
+            groups: string[];
+            /** @description Name of the stored SSH key with which Squall logs in. */
+            key?: string | null;
+            /** @description The manifest that manages the host, or `inventory:NAME`. */
+            source?: string | null;
+            /**
+             * @description The keys with which the host may identify itself.
+             * @default []
+             */
+            host_keys: components["schemas"]["HostKey"][];
+            /** @description The key that the host presented at the last connection, if it was rejected. */
+            rejected_key?: components["schemas"]["HostKey"] | null;
+            maintenance?: components["schemas"]["Maintenance"] | null;
+        };
+        HostAccess: {
+            kind: components["schemas"]["HostAccessKind"];
+            name: string;
+            /** @description The selector that covers the host. */
+            through: string;
+            /** @description For a team, those of its actions. */
+            permissions: string[];
+            /** @description The users who have the role, or the team's maintainers and operators. */
+            users: string[];
+        };
+        /** @enum {string} */
+        HostAccessKind: "team" | "role";
+        /** @description A group or host that a run may use. */
+        HostChoice: {
+            selector: string;
+            /**
+             * Format: uint
+             * @description Number of its hosts.
+             */
+            hosts: number;
+            /**
+             * Format: uint
+             * @description Number of those that are in maintenance.
+             */
+            in_maintenance: number;
+        };
+        /** @description The machine and the account that a host's name stands for. */
+        HostDetails: {
+            id: string;
+            name: string;
+            created_at: string;
+            /** @description The host's name by default. */
+            address?: string | null;
+            /** Format: uint16 */
+            port?: number | null;
+            user?: string | null;
+            /** @default [] */
+            groups: string[];
+            /** @description Name of the stored SSH key with which Squall logs in. */
+            key?: string | null;
+            /** @description The manifest that manages the host, or `inventory:NAME`. */
+            source?: string | null;
+            /**
+             * @description The keys with which the host may identify itself.
+             * @default []
+             */
+            host_keys: components["schemas"]["HostKey"][];
+            /** @description The key that the host presented at the last connection, if it was rejected. */
+            rejected_key?: components["schemas"]["HostKey"] | null;
+            maintenance?: components["schemas"]["Maintenance"] | null;
+            /** @description Those who have rights on the host, besides administrators. Null without RBAC, when all users have all rights. */
+            access: components["schemas"]["HostAccess"][] | null;
+            /** @description The caller may start and end its maintenance. */
+            can_maintain: boolean;
+            /** @description The caller may test its login. */
+            can_test: boolean;
+        };
+        HostKey: {
+            /** @description As `ssh-keygen -l` prints it: `SHA256:…`. */
+            fingerprint: string;
+            /** @description Such as `ssh-ed25519`. Unknown until the host has presented the key. */
+            algorithm?: string | null;
+        };
         IndexCounts: {
             /** Format: uint */
             count: number;
@@ -5463,6 +5735,26 @@ export interface components {
             /** @description The result as JSON text; of a large one only its beginning, as `preview`. */
             result: string;
         };
+        LoginCheck: {
+            step: components["schemas"]["LoginStep"];
+            state: components["schemas"]["CheckState"];
+            message: string;
+            /** @description Advice for a warning or failure. */
+            advice?: string | null;
+        };
+        /**
+         * @description In the order in which they are tried.
+         * @enum {string}
+         */
+        LoginStep: "name" | "jump_host" | "connection" | "host_key" | "login" | "sudo" | "node_key";
+        LoginTest: {
+            /** @description The node that made the test. */
+            node: string;
+            /** @description Commands can run on the host. */
+            succeeded: boolean;
+            /** @description They end with the first failure. */
+            checks: components["schemas"]["LoginCheck"][];
+        };
         MailRoute: {
             url: string;
             username?: string | null;
@@ -5471,11 +5763,18 @@ export interface components {
             to: string[];
             ca_cert?: string | null;
         };
+        Maintenance: {
+            reason: string;
+            user: string;
+            since: string;
+            /** @description Without it, the maintenance lasts until somebody ends it. */
+            until?: string | null;
+        };
         /**
          * @description Kinds of resources that a manifest lists.
          * @enum {string}
          */
-        ManagedKind: "pack" | "config" | "overrides" | "key" | "role" | "assignment" | "mapping" | "team";
+        ManagedKind: "pack" | "config" | "overrides" | "key" | "role" | "assignment" | "mapping" | "team" | "host" | "ssh_key";
         MappingFile: {
             group: string;
             description: string | null;
@@ -5926,6 +6225,8 @@ export interface components {
             ref: string | null;
             /** Format: int64 */
             threshold: number | null;
+            /** @description For the lock of a host, which belongs to no single policy: words such as `host web1`. */
+            lock?: string | null;
             /** @description Up to 20 of the executions that hold the permits. */
             holders: components["schemas"]["BlockingExecution"][];
             /**
@@ -6971,6 +7272,18 @@ export interface components {
             /** @description Header with an id that stays the same when a delivery is repeated. */
             id_header?: string | null;
         };
+        SshKey: {
+            name: string;
+            /** @description A line for `authorized_keys`. */
+            public_key: string;
+            fingerprint: string;
+            created_at: string;
+            /**
+             * Format: uint64
+             * @description Number of the hosts that use it.
+             */
+            hosts: number;
+        };
         SsoStatus: {
             enabled: boolean;
         };
@@ -7012,6 +7325,8 @@ export interface components {
              * @default []
              */
             pools: string[];
+            /** @description Registered hosts that the team's actions may use: `host:NAME` or `group:NAME`. */
+            hosts?: string[];
             /**
              * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
              * @default []
@@ -7439,7 +7754,7 @@ export interface components {
         Wait: {
             /** @description Null if the execution is running or completed. */
             reason: components["schemas"]["WaitReason"] | null;
-            /** @description Explanation of an outage or a closed window. */
+            /** @description Explanation of an outage, a closed window or a locked host. */
             message: string | null;
             /**
              * Format: uint64
@@ -7720,6 +8035,7 @@ export type ChangedCollection = components['schemas']['ChangedCollection'];
 export type ChangedFile = components['schemas']['ChangedFile'];
 export type ChangedResource = components['schemas']['ChangedResource'];
 export type ChatRoute = components['schemas']['ChatRoute'];
+export type CheckState = components['schemas']['CheckState'];
 export type Choice = components['schemas']['Choice'];
 export type Choices = components['schemas']['Choices'];
 export type ClusterComponent = components['schemas']['ClusterComponent'];
@@ -7775,6 +8091,12 @@ export type FormatVersions = components['schemas']['FormatVersions'];
 export type Histogram = components['schemas']['Histogram'];
 export type HistogramBar = components['schemas']['HistogramBar'];
 export type HistoryKind = components['schemas']['HistoryKind'];
+export type Host = components['schemas']['Host'];
+export type HostAccess = components['schemas']['HostAccess'];
+export type HostAccessKind = components['schemas']['HostAccessKind'];
+export type HostChoice = components['schemas']['HostChoice'];
+export type HostDetails = components['schemas']['HostDetails'];
+export type HostKey = components['schemas']['HostKey'];
 export type IndexCounts = components['schemas']['IndexCounts'];
 export type IndexErrorKind = components['schemas']['IndexErrorKind'];
 export type IndexStatus = components['schemas']['IndexStatus'];
@@ -7793,7 +8115,11 @@ export type LimitedUser = components['schemas']['LimitedUser'];
 export type ListedFile = components['schemas']['ListedFile'];
 export type LiveAction = components['schemas']['LiveAction'];
 export type LiveActionEvent = components['schemas']['LiveActionEvent'];
+export type LoginCheck = components['schemas']['LoginCheck'];
+export type LoginStep = components['schemas']['LoginStep'];
+export type LoginTest = components['schemas']['LoginTest'];
 export type MailRoute = components['schemas']['MailRoute'];
+export type Maintenance = components['schemas']['Maintenance'];
 export type ManagedKind = components['schemas']['ManagedKind'];
 export type MappingFile = components['schemas']['MappingFile'];
 export type MemberHealth = components['schemas']['MemberHealth'];
@@ -7923,6 +8249,7 @@ export type SignInMethods = components['schemas']['SignInMethods'];
 export type SignatureAlgorithm = components['schemas']['SignatureAlgorithm'];
 export type SignatureEncoding = components['schemas']['SignatureEncoding'];
 export type SignatureOptions = components['schemas']['SignatureOptions'];
+export type SshKey = components['schemas']['SshKey'];
 export type SsoStatus = components['schemas']['SsoStatus'];
 export type Status = components['schemas']['Status'];
 export type StatusChange = components['schemas']['StatusChange'];
@@ -9357,6 +9684,8 @@ export interface operations {
                              * @default []
                              */
                             pools?: string[];
+                            /** @description Registered hosts that the team's actions may use: `host:NAME` or `group:NAME`. */
+                            hosts?: string[];
                             /**
                              * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
                              * @default []
@@ -9387,6 +9716,21 @@ export interface operations {
                              */
                             viewers?: string[];
                         }[];
+                        /** @description Names of SSH keys. Missing ones are generated, and none is ever pruned. */
+                        ssh_keys?: string[];
+                        /** @description Settings of hosts, by name. */
+                        hosts?: {
+                            [key: string]: {
+                                /** @description DNS name, IP address, or alias in the ssh configuration. The host's name by default. */
+                                address?: string | null;
+                                /** Format: uint16 */
+                                port?: number | null;
+                                user?: string | null;
+                                groups?: string[];
+                                /** @description Name of a stored SSH key. Without one, the credentials of the node or the action apply. */
+                                key?: string | null;
+                            } | null;
+                        };
                     };
                     /**
                      * @description Remove the resources that earlier runs of the manifest created, and that it no longer lists.
@@ -9562,6 +9906,8 @@ export interface operations {
                              * @default []
                              */
                             pools?: string[];
+                            /** @description Registered hosts that the team's actions may use: `host:NAME` or `group:NAME`. */
+                            hosts?: string[];
                             /**
                              * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
                              * @default []
@@ -9592,6 +9938,21 @@ export interface operations {
                              */
                             viewers?: string[];
                         }[];
+                        /** @description Names of SSH keys. Missing ones are generated, and none is ever pruned. */
+                        ssh_keys?: string[];
+                        /** @description Settings of hosts, by name. */
+                        hosts?: {
+                            [key: string]: {
+                                /** @description DNS name, IP address, or alias in the ssh configuration. The host's name by default. */
+                                address?: string | null;
+                                /** Format: uint16 */
+                                port?: number | null;
+                                user?: string | null;
+                                groups?: string[];
+                                /** @description Name of a stored SSH key. Without one, the credentials of the node or the action apply. */
+                                key?: string | null;
+                            } | null;
+                        };
                     };
                     /**
                      * @description Remove the resources that earlier runs of the manifest created, and that it no longer lists.
@@ -11203,6 +11564,254 @@ export interface operations {
             };
         };
     };
+    get_host_choices: {
+        parameters: {
+            query?: {
+                /** @description Ref of an action, which needn't exist. If it is a team's and the caller may run it, the team's hosts are listed. */
+                action?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the groups and hosts that the caller's runs may use. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["HostChoice"][];
+                };
+            };
+        };
+    };
+    get_hosts: {
+        parameters: {
+            query?: {
+                /** @description Only the hosts of this group. */
+                group?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the hosts that the caller may view. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Host"][];
+                };
+            };
+        };
+    };
+    get_hosts_name: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a host, and those who may use it. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["HostDetails"];
+                };
+            };
+        };
+    };
+    put_hosts_name: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description DNS name, IP address, or alias in the ssh configuration. The host's name by default. */
+                    address?: string | null;
+                    /** Format: uint16 */
+                    port?: number | null;
+                    user?: string | null;
+                    groups?: string[];
+                    /** @description Name of a stored SSH key. Without one, the credentials of the node or the action apply. */
+                    key?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Add a host, or replace its settings. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Host"];
+                };
+            };
+        };
+    };
+    delete_hosts_name: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete a host. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    put_hosts_name_maintenance: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    reason: string;
+                    /** @description Such as `2h`. Without it, the maintenance lasts until somebody ends it. */
+                    duration?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Put a host into maintenance. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Host"];
+                };
+            };
+        };
+    };
+    delete_hosts_name_maintenance: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description End the maintenance of a host. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Host"];
+                };
+            };
+        };
+    };
+    post_hosts_name_test: {
+        parameters: {
+            query?: {
+                /** @description The pool from which to connect. */
+                pool?: string;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Test the login to a host. Needs host_use or host_maintain. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["LoginTest"];
+                };
+            };
+        };
+    };
+    post_hosts_name_trust: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description As `ssh-keygen -l` prints it: `SHA256:…`. It replaces the host's trusted keys. */
+                    fingerprint: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace the trusted key of a host. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Host"];
+                };
+            };
+        };
+    };
     get_inquiries: {
         parameters: {
             query?: {
@@ -12768,6 +13377,8 @@ export interface operations {
                          * @default []
                          */
                         pools?: string[];
+                        /** @description Registered hosts that the team's actions may use: `host:NAME` or `group:NAME`. */
+                        hosts?: string[];
                         /**
                          * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
                          * @default []
@@ -12906,6 +13517,8 @@ export interface operations {
                          * @default []
                          */
                         pools?: string[];
+                        /** @description Registered hosts that the team's actions may use: `host:NAME` or `group:NAME`. */
+                        hosts?: string[];
                         /**
                          * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
                          * @default []
@@ -14584,6 +15197,97 @@ export interface operations {
             };
         };
     };
+    get_ssh_keys: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the public halves of the stored SSH keys. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SshKey"][];
+                };
+            };
+        };
+    };
+    post_ssh_keys: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    name: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Generate an SSH key. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SshKey"];
+                };
+            };
+        };
+    };
+    get_ssh_keys_name: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the public half of an SSH key. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SshKey"];
+                };
+            };
+        };
+    };
+    delete_ssh_keys_name: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete an SSH key that no host uses. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     get_teams: {
         parameters: {
             query?: never;
@@ -14668,6 +15372,8 @@ export interface operations {
                      * @default []
                      */
                     pools?: string[];
+                    /** @description Registered hosts that the team's actions may use: `host:NAME` or `group:NAME`. */
+                    hosts?: string[];
                     /**
                      * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
                      * @default []

@@ -1,4 +1,5 @@
 import { type ReactNode, useId, useState } from "react";
+import { HostPicker } from "../form/HostPicker.tsx";
 import { type Draft, nameFrom } from "./draft.ts";
 import { Checkbox, Field } from "./Field.tsx";
 import { ParameterRows } from "./ParameterRows.tsx";
@@ -118,7 +119,7 @@ function Packages({ draft: { script }, set }: Pick<Props, "draft" | "set">): Rea
 
 function Target({ draft, set }: Pick<Props, "draft" | "set">): ReactNode {
   const keys: Record<string, string> = {
-    "": "The node's key",
+    "": "The host's or the node's",
     [draft.keySetting || "ssh_key"]: "Pack configuration",
   };
   return (
@@ -154,11 +155,21 @@ function Target({ draft, set }: Pick<Props, "draft" | "set">): ReactNode {
         <Field
           label="Hosts"
           path="remote.hosts"
-          hint="For example: web1, deploy@web2:2222. If empty, whoever runs the action can name any host, which then gets the script's secrets."
+          hint="For example: group:web, host:db1, deploy@web2:2222. If empty, whoever runs the action can name any host, which then gets the script's secrets."
           rows={1}
           value={draft.hosts}
           onChange={hosts => set({ hosts })}
         />
+      )}
+      {draft.isRemote && (
+        <div>
+          <HostPicker
+            action={`${draft.pack.trim()}.*`}
+            text={draft.hosts}
+            separator=", "
+            set={hosts => set({ hosts })}
+          />
+        </div>
       )}
       <Checkbox label="Run as root (sudo)" isOn={draft.sudo} onChange={sudo => set({ sudo })} />
     </section>

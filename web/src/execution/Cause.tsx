@@ -181,9 +181,10 @@ function Start({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   if (data?.inquiry) return <AwaitedApproval id={data.inquiry} />;
   if (data && isCoreWait(data)) return <WaitNotice row={row} wait={data} />;
   if (due > Date.now()) return <h2>Scheduled to start at {exact(due, zone)}.</h2>;
-  if (data?.message) return <Obstacle wait={data} />;
+  if (data?.message && data.reason !== "policy") return <Obstacle wait={data} />;
   const policies = data?.policies ?? [];
-  if (policies.length > 0) return policies.map(policy => <Policy key={policy.ref} policy={policy} />);
+  if (policies.length > 0)
+    return policies.map(policy => <Policy key={policy.lock ?? policy.ref} policy={policy} />);
   if (isOlder && row.status === "delayed") return <h2>Delayed by a concurrency policy.</h2>;
   return <h2>{data || isOlder ? runnerWaitText(data?.pool) : "Waiting to start"}.</h2>;
 }
@@ -228,15 +229,21 @@ function Policy({ policy }: { policy: Wait["policies"][number] }): ReactNode {
     policy.ahead === 0 ? "This one is next" : `This one is number ${policy.ahead + 1} in the queue`;
   return (
     <>
-      <h2>
-        Policy{" "}
-        {policy.ref && (
-          <Link to="/policies/$ref" params={{ ref: policy.ref }}>
-            {policy.ref}
-          </Link>
-        )}{" "}
-        allows {policy.threshold} at a time. {place}.
-      </h2>
+      {policy.lock ? (
+        <h2>
+          Another change is using {policy.lock}. {place}.
+        </h2>
+      ) : (
+        <h2>
+          Policy{" "}
+          {policy.ref && (
+            <Link to="/policies/$ref" params={{ ref: policy.ref }}>
+              {policy.ref}
+            </Link>
+          )}{" "}
+          allows {policy.threshold} at a time. {place}.
+        </h2>
+      )}
       <ul>
         {policy.holders.map(holder => (
           <li key={holder.id}>

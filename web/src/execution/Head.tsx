@@ -71,7 +71,8 @@ export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
             Pool <b>{raw.pool}</b>
           </span>
         )}
-        {raw.hosts && <HostLinks hosts={raw.hosts} />}
+        {raw.hosts && <HostLinks label="On" hosts={raw.hosts} />}
+        {raw.skipped_hosts && <HostLinks label="Skipped (out of service):" hosts={raw.skipped_hosts} />}
         {raw.hosts && raw.approved_by && (
           <span>
             Approved by <b>{raw.approved_by.join(", ")}</b>

@@ -72,7 +72,7 @@ function Starts({ at }: { at: number }): ReactNode {
 /** The place in the line of a policy. It leads to the execution that has to end first. */
 function Place({ policy }: { policy: Wait["policies"][number] }): ReactNode {
   const [holder] = policy.holders;
-  const text = `${ordinal(policy.ahead + 1)} in queue for policy ${policy.ref}`;
+  const text = `${ordinal(policy.ahead + 1)} in queue for ${policy.lock ?? `policy ${policy.ref}`}`;
   if (!holder) return text;
   return (
     <Link

@@ -5,6 +5,7 @@ import { DateTimeInput } from "./DateTimeInput.tsx";
 import { ExpressionInput } from "./ExpressionInput.tsx";
 import { FileInput } from "./FileInput.tsx";
 import { type Field, hasChoices, textOf } from "./fields.ts";
+import { HostPicker } from "./HostPicker.tsx";
 import { TextInput } from "./TextInput.tsx";
 
 interface ControlProps {
@@ -97,6 +98,9 @@ export function Control(props: ControlProps): ReactNode {
         {schema.required && <small> required</small>}
       </label>
       {input()}
+      {field.takesHosts && !isLookup && !expression?.isOn && (
+        <HostPicker action={action} text={text} separator={kind === "list" ? "\n" : ","} set={set} />
+      )}
       {expressions.length > 0 && !/^(switch|choice|secret)$/.test(kind) && (
         <select
           className="input insert"

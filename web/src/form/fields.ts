@@ -28,6 +28,8 @@ export interface Field {
   isMain: boolean;
   /** The action that the form runs. Uploads and live choices need it. */
   action?: string;
+  /** It takes selectors of registered hosts. */
+  takesHosts?: boolean;
 }
 
 /** Parameters that usually have several lines. */
@@ -75,7 +77,18 @@ export function fieldsOf(schemas: Schemas, own: string[]): Field[] {
 
 /** Returns the fields of a form that runs an action. */
 export function runFields(action: Action): Field[] {
-  return fieldsOf(action.parameters, action.own).map(field => ({ ...field, action: action.ref }));
+  return fieldsOf(action.parameters, action.own).map(field => ({
+    ...field,
+    action: action.ref,
+    takesHosts: takesHosts(action, field),
+  }));
+}
+
+export function takesHosts({ ref, runner_type }: Action, { name, schema, kind }: Field): boolean {
+  if (kind === "secret" || kind === "choice") return false;
+  if (runner_type.startsWith("remote-shell") || ref === "core.playbook") return name === "hosts";
+  const isMarked = schema.format === "host" || (isFields(schema.items) && schema.items.format === "host");
+  return isMarked && ["orquesta", "mistral-v2", "action-chain"].includes(runner_type);
 }
 
 /** Returns `true` if the server lists the field's values. Older packs use the keyword in other ways. */

@@ -18,6 +18,7 @@ interface Entry {
     | "/datastore"
     | "/policies"
     | "/sensors"
+    | "/hosts"
     | "/cluster"
     | "/access"
     | "/audit";
@@ -90,6 +91,14 @@ const GROUPS: Record<string, Entry[]> = {
   ],
   Connect: [
     {
+      to: "/hosts",
+      icon: "hosts",
+      name: "Hosts",
+      key: "m",
+      holds: "/ssh-keys",
+      words: "servers machines inventory ssh keys maintenance",
+    },
+    {
       to: "/events",
       icon: "events",
       name: "Events",
@@ -145,12 +154,12 @@ export const isBasic = ({ to }: Entry): boolean => BASIC_PAGES.includes(to);
 
 /** Returns the pages that the user may see. */
 export function useEntries(): Entry[] {
-  const seesCluster = hasMoreThanShares(useSession().user);
+  const isInsider = hasMoreThanShares(useSession().user);
   const checks = ENTRIES.flatMap(({ permission }) => (permission ? [{ permission }] : []));
   const allowed = usePermissions(checks);
   const isAllowed = (permission: string): boolean =>
     allowed?.[checks.findIndex(check => check.permission === permission)] ?? false;
   return ENTRIES.filter(({ to, permission }) =>
-    to === "/cluster" ? seesCluster : !permission || isAllowed(permission),
+    to === "/cluster" || to === "/hosts" ? isInsider : !permission || isAllowed(permission),
   );
 }

@@ -17,6 +17,8 @@ export function describePolicy({
       const rest = action === "cancel" ? "others are canceled" : "others are queued";
       return `${threshold} at a time${same}, ${rest}`;
     }
+    case "action.concurrency.host":
+      return "One change at a time on each host, others are queued";
     case "action.retry": {
       const after = delay ? `, after ${delay} s` : "";
       return `Up to ${max_retry_count} ${max_retry_count === 1 ? "retry" : "retries"} on ${WORDS[String(retry_on)] ?? retry_on}${after}`;

@@ -4,7 +4,7 @@ import type { Action } from "../api/actions.ts";
 import { namedParameters } from "../api/raw.ts";
 import type { Invocation } from "../api/rules.ts";
 import { useActions, useNamedAction } from "../catalog/actions.ts";
-import { fieldsOf, withKeptSecrets } from "../form/fields.ts";
+import { fieldsOf, takesHosts, withKeptSecrets } from "../form/fields.ts";
 import { ParameterFields } from "../form/ParameterFields.tsx";
 import { MASK } from "../ui/commands.ts";
 import { expressionFor } from "./criteria/paths.ts";
@@ -61,7 +61,14 @@ export function Then({ action, onChange, paths }: Props): ReactNode {
 
 function Parameters({ found, action, onChange, paths }: Props & { found: Action }): ReactNode {
   const parameters = namedParameters(action.parameters);
-  const fields = useMemo(() => fieldsOf(found.parameters, found.own), [found]);
+  const fields = useMemo(
+    () =>
+      fieldsOf(found.parameters, found.own).map(field => ({
+        ...field,
+        takesHosts: takesHosts(found, field),
+      })),
+    [found],
+  );
   const kept = Object.keys(parameters).filter(name => parameters[name] === MASK);
   const foreign = Object.keys(parameters).filter(name => !(name in found.parameters));
   const drop = (): void => {

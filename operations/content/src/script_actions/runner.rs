@@ -81,10 +81,15 @@ fn hosts(hosts: &[String]) -> Result<String, String> {
         pattern(r"^(?:[[:word:]][[:word:].@-]*@)?(?:[[:word:]][[:word:].-]*|\[[[:xdigit:]:.]+\])(?::([0-9]+))?$")
     });
     let is_valid = |host: &str| {
-        HOST.captures(host).is_some_and(|found| found.get(1).is_none_or(|port| port.as_str().parse::<u16>().is_ok()))
+        (model::host::selector::has_selector(host) && !host.contains([',', '\n']))
+            || HOST
+                .captures(host)
+                .is_some_and(|found| found.get(1).is_none_or(|port| port.as_str().parse::<u16>().is_ok()))
     };
     match hosts.iter().find(|host| !is_valid(host)) {
-        Some(host) => Err(format!("\"{host:.100}\" isn't a host. Write web1, deploy@web2:2222 or [2001:db8::1].")),
+        Some(host) => {
+            Err(format!("\"{host:.100}\" isn't a host. Write group:web, web1, deploy@web2:2222 or [2001:db8::1]."))
+        }
         None => Ok(hosts.join(",")),
     }
 }
