@@ -92,7 +92,7 @@ mod tests {
     use crate::http::route::{Callers, RouteAccess};
 
     /// Kinds of resources that a path's first parameter can name.
-    const IN_PATHS: &str = "action action_alias api_key execution inquiry pack policy policy_type rule \
+    const IN_PATHS: &str = "action action_alias api_key execution host inquiry pack policy policy_type rule \
                             rule_enforcement runner_type sensor_type timer trace trigger webhook stream";
 
     /// Routes that need no login.
@@ -113,7 +113,7 @@ mod tests {
     ];
 
     /// Routes that need a login, but no permission, or only concern the caller's own data.
-    const LOGIN: [&str; 27] = [
+    const LOGIN: [&str; 29] = [
         "DELETE /tokens/{token}",
         "DELETE /users/{name}/tokens",
         "GET /users/{name}/sessions",
@@ -139,6 +139,8 @@ mod tests {
         "GET /cluster/status",
         "GET /cluster/nodes",
         "GET /cluster/redundancy",
+        "GET /hosts",
+        "GET /host_choices",
         "GET /teams",
         "GET /teams/{name}",
     ];

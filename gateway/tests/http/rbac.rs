@@ -122,6 +122,7 @@ async fn user_without_role_is_forbidden() {
     std::fs::create_dir_all(server.dir.path().join("packs/acme/actions")).unwrap();
     let alias = json!({"pack": "acme", "name": "x", "action_ref": "acme.noop", "formats": ["x"]});
     assert_eq!(post(&server, "st2admin", "/v1/actionalias", alias).await.status, 201);
+    assert_eq!(call(&server, "st2admin", Method::PUT, "/v1/hosts/acme.noop", Some(json!({}))).await.status, 200);
     let mut walked = 0;
     for route in gateway::routes::ROUTES.iter() {
         if matches!(route.spec.access, RouteAccess::Public | RouteAccess::Login)
@@ -577,7 +578,7 @@ async fn roles_are_shown_and_applied() {
     let his = all[0]["id"].as_str().unwrap();
     assert_eq!(get(&server, "ana", &format!("/v1/rbac/role_assignments/{his}")).await.status, 404);
     let types = get(&server, "st2admin", "/v1/rbac/permission_types").await.json();
-    assert_eq!(types.as_object().unwrap().len(), 20);
+    assert_eq!(types.as_object().unwrap().len(), 21);
     assert_eq!(types["pack"].as_object().unwrap().len(), 33, "what a pack holds can be granted on it");
     assert!(types["pack"]["action_execute"].is_string());
 

@@ -6,6 +6,7 @@ mod defaults;
 mod every_parameter;
 mod exempt_schedules;
 mod failed_hosts;
+mod hosts;
 mod steps;
 mod tokens;
 mod values;

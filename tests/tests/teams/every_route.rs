@@ -81,6 +81,9 @@ async fn populate(Teams { zoe, admin, .. }: &Teams) -> Result<Names> {
     expect(zoe, 200, "PUT /configs/zebra", json!({"text": MARKER})).await?;
     zoe.post("/v1/apikeys", &json!({"metadata": {"text": MARKER}})).await?;
     zoe.post("/v1/rulemutes", &json!({"rule": "zebra.timer", "duration": "1h", "reason": MARKER})).await?;
+    admin.post("/v1/ssh_keys", &json!({"name": "zebra.run"})).await?;
+    expect(admin, 200, "PUT /hosts/zebra.run", json!({"user": MARKER, "groups": ["zebra"], "key": "zebra.run"}))
+        .await?;
     let id = |created: Value| created["id"].as_str().map(str::to_owned).context("an id");
     let plan = id(zoe.post("/v1/apply/plan", &json!({"manifest": {"keys": {"zebra.new": MARKER}}})).await?)?;
     let shared = zoe.run("core.echo", json!({"message": MARKER})).await?;
@@ -97,6 +100,8 @@ async fn populate(Teams { zoe, admin, .. }: &Teams) -> Result<Names> {
         ("/callbacks", one(&approval)),
         ("/apply", vec![plan]),
         ("/schedules", one("zebra.timer")),
+        ("/hosts", one("zebra.run")),
+        ("/ssh_keys", one("zebra.run")),
         ("/users", one("zoe")),
         ("/tokens", one(&zoe.token)),
         ("/webhooks/", one("zebra%2Fhook")),

@@ -1,0 +1,75 @@
+//! Rights on hosts.
+
+use anyhow::Result;
+use reqwest::Method;
+use serde_json::json;
+
+use super::Fleet;
+use crate::rights::{assert_has, fixed, one_task};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn whoever_chooses_a_host_needs_the_right() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let (cmd, text) = (fixed(fleet.mark()), json!({"type": "string"}));
+    fleet.action("fixed", "remote-shell-cmd", "", json!({"cmd": cmd, "hosts": fixed("group:web")}))?;
+    fleet.action("indirect", "remote-shell-cmd", "", json!({"cmd": cmd, "hosts": fixed("{{ x }}"), "x": text}))?;
+    fleet.workflow("unmarked", one_task("core.remote", json!({"hosts": "<% ctx(x) %>", "cmd": fleet.mark()})))?;
+    let steps = json!([{"name": "each", "for_each": "{{ x }}", "steps": [{"name": "mark", "host": "{{ item }}", "run": fleet.mark()}]}]);
+    fleet.steps("marked", json!({"parameters": {"x": {"type": "string", "format": "host"}}, "steps": steps}))?;
+    fleet.steps("nested", json!({"parameters": {"x": text}, "steps": steps}))?;
+    fleet.st2("pack install ./ops")?;
+    let role = json!({"name": "one", "permission_grants": [{"resource_uid": "host_group:own", "permission_types": ["host_use"]}]});
+    fleet.apply(json!({"roles": [role], "assignments": {"ana": ["one"]}}), "")?;
+    assert_has(fleet.st2("host set web1 --groups web,own")?, "role one gains host_use through group:own");
+
+    fleet.share("ops.fixed").await?;
+    fleet.outcome(&fleet.ana, "ops.fixed", json!({})).await?;
+    assert_eq!(fleet.reached(), "123");
+    for action in ["ops.indirect", "ops.unmarked", "ops.marked", "ops.nested"] {
+        fleet.share(action).await?;
+        assert_has(fleet.outcome(&fleet.ana, action, json!({"x": "host:web2"})).await?, "host_use");
+        let outcome = fleet.outcome(&fleet.ana, action, json!({"x": "group:own"})).await?;
+        assert_eq!(fleet.reached(), "1", "{action}: {outcome}");
+    }
+    let choices = fleet.ana.get("/v1/host_choices").await?;
+    assert_eq!(
+        Vec::from_iter(choices.as_array().unwrap().iter().map(|choice| &choice["selector"])),
+        ["group:own", "host:web1"]
+    );
+    assert_eq!(fleet.ana.get("/v1/hosts").await?.as_array().unwrap().len(), 1);
+    for (method, path) in [
+        (Method::PUT, "web1"),
+        (Method::POST, "web1/trust"),
+        (Method::PUT, "web1/maintenance"),
+        (Method::POST, "web2/test"),
+    ] {
+        assert_eq!(fleet.ana.call(method, &format!("/v1/hosts/{path}"), Some(&json!({}))).await?.status, 403, "{path}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_team_has_hosts_for_its_actions_but_not_for_its_members() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let team =
+        json!({"name": "ops", "packs": ["ops"], "hosts": ["host:web1"], "uses": ["core.remote"], "operators": ["ana"]});
+    fleet.apply(json!({"teams": [team]}), "")?;
+    fleet.action("mark", "remote-shell-cmd", "", json!({"cmd": fixed(fleet.mark()), "hosts": {"required": true}}))?;
+    fleet.st2("pack install ./ops")?;
+    for (hosts, expected) in [
+        ("host:web1", "succeeded"),
+        ("group:web", "can't use host"),
+        ("host:web1,box", "ssh.teams"),
+        ("web1", "Did you mean host:web1?"),
+    ] {
+        assert_has(fleet.outcome(&fleet.ana, "ops.mark", json!({"hosts": hosts})).await?, expected);
+    }
+    assert_has(fleet.remote(&fleet.ana, "host:web1").await?, "host_use");
+    assert_eq!(fleet.reached(), "1");
+    assert_eq!(fleet.ana.get("/v1/host_choices?action=ops.mark").await?[0]["selector"], "host:web1");
+    for line in ["host test web1", "host maintenance web1 --reason disk"] {
+        fleet.output(fleet.ana.st2(fleet.dir.path()), line)?;
+    }
+    assert_has(fleet.st2("host get web1")?, "actions of team ops (ana)");
+    Ok(())
+}

@@ -1,0 +1,72 @@
+//! Manifests, Ansible inventories and playbooks.
+
+use anyhow::Result;
+use serde_json::json;
+
+use super::Fleet;
+use crate::rights::assert_has;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_manifest_prunes_its_hosts_but_no_key() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let team = json!({"name": "db", "hosts": ["group:db"]});
+    let mut manifest =
+        json!({"teams": [team], "ssh_keys": ["db"], "hosts": {"db1": {"groups": ["db"], "key": "db"}, "db2": null}});
+    assert_has(fleet.apply(manifest.clone(), "")?, "team db gains host_use through group:db");
+    let key = fleet.st2("ssh-key get db")?;
+    fleet.st2("host maintenance db1 --reason disk")?;
+    assert_has(fleet.apply(manifest.clone(), "")?, "No changes.");
+    (manifest["ssh_keys"], manifest["hosts"]) = (json!([]), json!({"db1": {"port": 2222}}));
+    assert_has(fleet.apply(manifest, " --prune")?, "0 added, 1 changed, 1 removed");
+    assert_eq!(fleet.st2("ssh-key get db")?, key);
+    assert_eq!(fleet.admin.get("/v1/hosts/db1").await?["maintenance"]["reason"], "disk");
+    assert_has(fleet.st2("host list --group web")?, "web3");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ansible_supplies_hosts_and_runs_on_them() -> Result<()> {
+    let Some(path) = e2e::ansible::Ansible::Debian12.path()? else { return Ok(()) };
+    let Some(fleet) = Fleet::start(&[("PATH", &path)]).await? else { return Ok(()) };
+    let (port, user, inventory) = (fleet.servers[0].port, &fleet.servers[0].user, fleet.path("hosts.ini"));
+    let app = format!(
+        "[app]\napp1 ansible_host=127.0.0.1 ansible_port={port} ansible_user={user}\n[prod:children]\napp\n[prod:vars]\ncolor=red\n"
+    );
+    fleet.write(
+        "hosts.ini",
+        format!(
+            "{app}[app]\nold ansible_password=hunter2\nweb1 ansible_host=elsewhere\nwin ansible_connection=winrm\n"
+        ),
+    )?;
+    let sync = format!("host sync prod --inventory {inventory} --yes --prune");
+    let plan = fleet.st2(&format!("{sync} --key web"))?;
+    assert!(
+        plan.contains("2 added, 0 changed") && plan.contains("web1 was added by hand") && !plan.contains("hunter2"),
+        "{plan}"
+    );
+    fleet.write("hosts.ini", "[app]\n")?;
+    assert_has(fleet.refusal(&sync), "Nothing was changed");
+    fleet.write("hosts.ini", app)?;
+    assert_has(fleet.st2(&sync)?, "0 added, 0 changed, 1 removed");
+    fleet.remote(&fleet.admin, "group:prod").await?;
+    assert_eq!(fleet.reached(), "1");
+
+    let command = format!("test {{{{ color }}}} = red && {}", fleet.mark());
+    fleet.write("site.yaml", json!([{"hosts": "prod", "gather_facts": false, "tasks": [{"raw": command}]}]))?;
+    fleet.st2("host set web2 --groups prod")?;
+    fleet.st2("host maintenance app1 --reason disk")?;
+    let mut parameters = json!({"playbook": fleet.path("site.yaml"), "inventory": inventory, "hosts": "group:prod"});
+    assert_has(
+        &fleet.outcome(&fleet.admin, "core.playbook", parameters.clone()).await?["error"],
+        "can't use this host's stored key",
+    );
+    fleet.servers.iter().for_each(|sshd| sshd.authorize(&fleet.sshd.at("key.pub")));
+    parameters["private_key"] = std::fs::read_to_string(fleet.sshd.key())?.into();
+    let result = fleet.outcome(&fleet.admin, "core.playbook", parameters.clone()).await?;
+    assert_eq!(fleet.reached(), "2", "{result}");
+    for hosts in ["", "app1x", "host:web2,all"] {
+        parameters["hosts"] = hosts.into();
+        assert_has(fleet.outcome(&fleet.admin, "core.playbook", parameters.clone()).await?, "takes selectors");
+    }
+    Ok(())
+}
