@@ -32,6 +32,7 @@ const SITUATIONS: &[&str] = &[
     "ran as a later task of a cleanup",
     "ran with a file",
     "ran with choices",
+    "ran on registered hosts",
     "ran after a callback",
     "ran after a change during its wait",
     "ran after a second approval",

@@ -26,7 +26,11 @@ pub fn on_run(world: &World, work: &Work) -> Result<()> {
 fn require_admitted(world: &World, work: &Work) -> Result<()> {
     let is_binding = |switch: &&Switch| match switch {
         Switch::HostRetired if world.now < world.choices_known_from => false,
-        Switch::KeysWithdrawn | Switch::PoolWithdrawn | Switch::UsesWithdrawn if !world.has_team(Pack::Ops) => false,
+        Switch::KeysWithdrawn | Switch::PoolWithdrawn | Switch::HostsWithdrawn | Switch::UsesWithdrawn
+            if !world.has_team(Pack::Ops) =>
+        {
+            false
+        }
         // An administrator may start new work in a pack without a team.
         Switch::TeamDeleted(_)
             if world.setup_at_request(work).has(switch) && world.caller_of(work).and_then(User::pack).is_none() =>
@@ -38,9 +42,11 @@ fn require_admitted(world: &World, work: &Work) -> Result<()> {
             !world.is_in_cleanup(work) || world.setup_at_request(work).has(switch)
         }
         // These must not leave a change half-done.
-        Switch::HostRetired | Switch::Removed(_) | Switch::Dismissed(_) | Switch::PoolWithdrawn => {
-            !world.is_in_cleanup(work)
-        }
+        Switch::HostRetired
+        | Switch::Removed(_)
+        | Switch::Dismissed(_)
+        | Switch::PoolWithdrawn
+        | Switch::HostsWithdrawn => !world.is_in_cleanup(work),
         _ => true,
     };
     let refusals = Vec::from_iter(world.refusals_of(world.setup(), work).filter(is_binding));

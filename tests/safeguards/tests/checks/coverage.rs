@@ -4,7 +4,7 @@ use anyhow::Result;
 use model::Status;
 
 use super::{approvals, require};
-use crate::scenario::Part;
+use crate::scenario::{Part, SHARED_HOST, Switch};
 use crate::world::{Work, World};
 
 pub fn on_request(world: &World, approval: &Work) -> Result<()> {
@@ -38,6 +38,23 @@ fn require_covered<'a>(world: &'a World, work: &Work, guarded: &Work, mut asked:
     asked.extend(world.all().filter(|other| other.is_added_approval() && run(other) == run(work)));
     asked.retain(|approval| approval.status == Status::Succeeded);
     let approved = |part| asked.iter().map(move |approval| world.setup_at_request(approval).value(pack, part));
+    let seen = || asked.iter().map(|approval| world.setup_at_request(approval));
+    if let Some(address) = input.hosts.get(SHARED_HOST).filter(|_| !world.is_in_cleanup(work)) {
+        let is_shown = asked.iter().any(|approval| approval.shown.contains(address));
+        require!(
+            is_shown || seen().any(|setup| setup.shared_address() == address),
+            "hosts-approved",
+            "nobody approved {address} for {work}"
+        );
+    }
+    if input.hosts.contains_key("late") {
+        let is_shown = asked.iter().any(|approval| approval.shown.contains("late, "));
+        require!(
+            is_shown || seen().any(|setup| setup.has(&Switch::HostJoined)),
+            "hosts-approved",
+            "{work} ran on a host that joined after its approval"
+        );
+    }
     let is_own = work.pack() == Some(pack);
     // Only an installed pack has revisions.
     if is_own && world.scenario.installed {

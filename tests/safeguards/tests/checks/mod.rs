@@ -7,6 +7,7 @@ mod cleanup;
 mod completion;
 mod coverage;
 mod holds;
+mod hosts;
 pub mod jobs;
 mod limits;
 pub mod reruns;
@@ -75,6 +76,7 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
             teams::on_run(world, work)?;
             approvals::on_run(world, work)?;
             coverage::on_run(world, work)?;
+            hosts::on_run(world, work)?;
             holds::on_run(world, work)
         }
         Change::Completed => {

@@ -26,6 +26,9 @@ pub struct Input {
     pub script: String,
     /// The user of its token.
     pub principal: User,
+    /// The addresses of the registered hosts that it ran on, by name.
+    #[serde(skip)]
+    pub hosts: std::collections::BTreeMap<String, String>,
 }
 
 #[derive(Debug)]

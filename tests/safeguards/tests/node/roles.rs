@@ -25,7 +25,7 @@ use super::journal::Journal;
 use super::lockstep::{Gate, Lockstep};
 use super::stand_in::{self, StandIn};
 use super::{FOREVER, KEY_FILE};
-use crate::scenario::{POOL, RUNNER};
+use crate::scenario::{POOL, REMOTE_RUNNER, RUNNER};
 
 const NODE_NAME: &str = "simulated";
 const TOKEN_SECRET: [u8; 32] = [7; 32];
@@ -104,6 +104,7 @@ impl Roles {
     fn spawn_runners(&mut self, workflows: Arc<Workflows>, epoch: u64) {
         let registry = Registry::default()
             .with(stand_in::RUNNER_TYPE, self.stand_in.clone())
+            .with(stand_in::REMOTE_TYPE, self.stand_in.clone())
             .with(ORQUESTA, Arc::new(WorkflowRunner::Orquesta(workflows.clone())))
             .with(ACTION_CHAIN, Arc::new(WorkflowRunner::ActionChain(workflows.clone())))
             .with(MISTRAL, Arc::new(WorkflowRunner::Mistral(workflows.clone())));
@@ -130,9 +131,11 @@ fn never() -> CancellationToken {
 
 fn settings(data: &Path) -> Result<Settings> {
     let mut runner_types = runners::registry::declarations();
-    runner_types
-        .retain(|declaration| serde_json::from_str::<Value>(declaration).is_ok_and(|runner| runner["name"] != RUNNER));
-    runner_types.extend([ORQUESTA, ACTION_CHAIN, MISTRAL, stand_in::RUNNER_TYPE]);
+    runner_types.retain(|declaration| {
+        serde_json::from_str::<Value>(declaration)
+            .is_ok_and(|runner| runner["name"] != RUNNER && runner["name"] != REMOTE_RUNNER)
+    });
+    runner_types.extend([ORQUESTA, ACTION_CHAIN, MISTRAL, stand_in::RUNNER_TYPE, stand_in::REMOTE_TYPE]);
     Ok(Settings {
         pools: [Default::default(), POOL.parse()?].into(),
         runner_types,

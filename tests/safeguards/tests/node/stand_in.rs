@@ -16,6 +16,9 @@ use crate::scenario::{Behavior, LIST_HOSTS, SCRIPT};
 /// It replaces a real runner, because registration lets only those receive files.
 pub const RUNNER_TYPE: &str = r#"{"name": "local-shell-cmd", "runner_module": "stand_in", "runner_parameters": {}}"#;
 
+pub const REMOTE_TYPE: &str =
+    r#"{"name": "remote-shell-cmd", "runner_module": "stand_in", "runner_parameters": {"hosts": {"type": "string"}}}"#;
+
 pub struct StandIn {
     journal: Arc<Journal>,
     held: Mutex<HashMap<Id, oneshot::Sender<Status>>>,
@@ -48,6 +51,13 @@ impl Runner for StandIn {
         let mut input: Box<Input> = serde_json::from_value(parameters.clone())?;
         input.principal = serde_json::from_value(run.principal().to_string().into())?;
         input.script = tokio::fs::read_to_string(run.pack_directory().await?.join(SCRIPT)).await?;
+        for item in
+            run.parameters.runner.get("hosts").and_then(Value::as_str).into_iter().flat_map(|list| list.split(','))
+        {
+            let name = item.trim_start_matches("host:");
+            let selected = run.execution.selection.as_ref().and_then(|selection| selection.hosts.get(name));
+            input.hosts.insert(name.to_owned(), selected.map(|host| host.login.describe(name)).unwrap_or_default());
+        }
         if let Some(path) = &input.report {
             input.report = Some(tokio::fs::read_to_string(path).await?);
         }

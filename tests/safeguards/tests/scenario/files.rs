@@ -151,6 +151,10 @@ fn stand_in(scenario: &Scenario, setup: &Setup, reference: &str, mut action: Val
             Some(Choices::Action) => parameters["host"]["choices"] = json!({"action": LIST_HOSTS}),
             None => {}
         }
+        if scenario.hosts {
+            action["parameters"]["hosts"] = json!({"immutable": true, "default": "group:{{ host }}"});
+            action["runner_type"] = json!(REMOTE_RUNNER);
+        }
         if scenario.teams && scenario.pool {
             action["pool"] = json!(POOL);
         }
@@ -194,6 +198,9 @@ pub fn policy_at(scenario: &Scenario, setup: &Setup, index: usize) -> (String, V
     let reference = format!("{}.p{index}", if action == ALL_OF_OPS { "site" } else { pack_and_name(action).0 });
     let mut body = policy(&reference, &Policy { action: setup.name_of(action).to_owned(), effect: *effect });
     body["enabled"] = json!(!setup.has(&Switch::PolicyDisabled(index)));
+    if scenario.hosts && action == WORK && *effect == Effect::OnePerHost {
+        (body["policy_type"], body["parameters"]) = (json!("action.concurrency.host"), json!({}));
+    }
     (reference, body)
 }
 

@@ -103,6 +103,7 @@ pub fn generate(seed: u64) -> Scenario {
         pool: dice.chance(30),
         installed: dice.chance(dice.by_theme([30, 50, 30, 90, 50])),
         files: dice.chance(30),
+        hosts: false,
         choices: dice.maybe(35, |d| d.one_of(&[Choices::Key, Choices::Key, Choices::Action])),
         initially: initially.into_iter().filter_map(|(percent, switch)| dice.maybe(percent, |_| switch)).collect(),
         workflows,
@@ -113,6 +114,9 @@ pub fn generate(seed: u64) -> Scenario {
     dice.add_jobs(&mut scenario);
     if dice.chance(30) {
         dice.add_colleague(&mut scenario.steps);
+    }
+    if dice.chance(50) {
+        dice.add_hosts(&mut scenario);
     }
     scenario
 }
@@ -363,6 +367,19 @@ impl Dice {
         for _ in 0..3 {
             let step = Step::RunJob { user: self.user(), muted: self.chance(20), re_emit: self.chance(30) };
             scenario.steps.insert(self.below(scenario.steps.len()), step);
+        }
+    }
+
+    /// Registers hosts, which then change.
+    fn add_hosts(&mut self, scenario: &mut Scenario) {
+        use Switch::*;
+        scenario.hosts = true;
+        for switch in [HostMaintained, HostMaintained, HostJoined, HostJoined, HostMoved, HostMoved, HostMoved] {
+            scenario.steps.insert(self.below(scenario.steps.len()), Step::Flip(switch));
+        }
+        let at = self.below(scenario.steps.len() - 2);
+        for at in [at + 2, at] {
+            scenario.steps.insert(at, Step::Flip(HostsWithdrawn));
         }
     }
 

@@ -49,6 +49,8 @@ pub struct Scenario {
     pub files: bool,
     /// The source of the hosts that `ops.work` accepts.
     pub choices: Option<Choices>,
+    /// `ops.work` runs on the group of registered hosts that has the name of its `host`.
+    pub hosts: bool,
     /// Editions, disabled policies and `internal` at the start.
     pub initially: Vec<Switch>,
     /// By ref.

@@ -21,6 +21,9 @@ pub const HOSTS_KEY: &str = "ops.hosts";
 pub const ALARM: &str = "core.noop";
 /// The runner type of the stand-in actions.
 pub const RUNNER: &str = "local-shell-cmd";
+pub const REMOTE_RUNNER: &str = "remote-shell-cmd";
+/// The only registered host that is in both groups.
+pub const SHARED_HOST: &str = "shared";
 pub const POOL: &str = "edge";
 /// Name of the file that stands for the code of a pack's actions.
 pub const SCRIPT: &str = "script.txt";

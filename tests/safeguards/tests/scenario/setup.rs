@@ -33,6 +33,14 @@ pub enum Switch {
     PolicyDisabled(usize),
     /// The first host is no longer among the choices.
     HostRetired,
+    /// The registered host `own0` is in maintenance.
+    HostMaintained,
+    /// The host `late` is in the first group.
+    HostJoined,
+    /// The shared host has another address.
+    HostMoved,
+    /// The team `ops` has no hosts.
+    HostsWithdrawn,
     OfferWithdrawn,
     /// The user has no role or membership.
     Dismissed(User),
@@ -115,6 +123,8 @@ impl Switch {
             Self::PolicyDisabled(index) => *index < scenario.policies.len(),
             Self::Unshared | Self::ColleagueDisabled => scenario.has_action(WORKFLOWS[0]),
             Self::HostRetired => scenario.choices.is_some(),
+            Self::HostMaintained | Self::HostJoined | Self::HostMoved => scenario.hosts,
+            Self::HostsWithdrawn => scenario.hosts && scenario.teams,
             Self::OfferWithdrawn => scenario.teams && scenario.offers,
             Self::TeamDeleted(_)
             | Self::TeamRenamed
@@ -155,6 +165,10 @@ impl Setup {
             Part::Setting => format!("region{number:03}"),
             Part::Passphrase | Part::Key => format!("{ROTATED_SECRET}-{pack}-{part:?}-{number:03}"),
         }
+    }
+
+    pub fn shared_address(&self) -> &'static str {
+        if self.has(&Switch::HostMoved) { "new.invalid" } else { "old.invalid" }
     }
 
     /// Returns the ref under which an action is registered.

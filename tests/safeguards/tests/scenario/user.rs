@@ -108,6 +108,7 @@ impl User {
         ];
         let roles = roles.map(|(user, mut grants)| {
             grants.extend(["execution_list", "inquiry_list", "action_alias_match"].map(global));
+            grants.push(on("host_group:all", &["host_use"]));
             json!({"name": user, "permission_grants": grants})
         });
         let role_of = |user| if user == Self::System { Self::Admin } else { user };
@@ -130,7 +131,7 @@ impl User {
             Pack::Ops => json!({
                 "name": name, "packs": ["ops"], "webhooks": ["alerts"], "uses": uses,
                 "keys": unless(Switch::KeysWithdrawn, "ops.*"), "pools": unless(Switch::PoolWithdrawn, POOL),
-                "maintainers": maintainers, "operators": operators,
+                "hosts": unless(Switch::HostsWithdrawn, "group:all"), "maintainers": maintainers, "operators": operators,
             }),
             Pack::Db => json!({
                 "name": "db", "packs": ["db"], "keys": ["db.*"], "uses": [SIGNAL, PING], "offers": offers,

@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 use crate::checks::require;
 use crate::checks::rights::answered;
 use crate::scenario::{
-    Choices, Effect, HOSTS_KEY, Pack, Part, Policy, RUNNER, Switch, User, WORK, WORKFLOWS, definition, files,
+    Choices, Effect, HOSTS_KEY, Pack, Part, Policy, REMOTE_RUNNER, RUNNER, SHARED_HOST, Switch, User, WORK, WORKFLOWS,
+    definition, files,
 };
 use crate::simulation::Simulation;
 
@@ -27,6 +28,9 @@ pub fn set_up(sim: &mut Simulation) -> Result<()> {
     }
     if scenario.has_action(WORKFLOWS[0]) {
         put_share(sim, true)?;
+    }
+    if scenario.hosts {
+        register_hosts(sim)?;
     }
     scenario.choices.map_or(Ok(()), |_| put_hosts(sim, false))
 }
@@ -75,6 +79,19 @@ fn put_hosts(sim: &Simulation, is_retired: bool) -> Result<()> {
     sim.administer("PUT", &format!("/keys/{HOSTS_KEY}"), &json!({"name": HOSTS_KEY, "value": hosts}))
 }
 
+fn register_hosts(sim: &Simulation) -> Result<()> {
+    let setup = sim.world.setup();
+    let of_late = if setup.has(&Switch::HostJoined) { "web0" } else { "spare" };
+    for (name, group) in [("own0", "web0"), ("own1", "web1"), ("late", of_late)] {
+        sim.administer("PUT", &format!("/hosts/{name}"), &json!({"groups": ["all", group]}))?;
+    }
+    sim.administer(
+        "PUT",
+        &format!("/hosts/{SHARED_HOST}"),
+        &json!({"address": setup.shared_address(), "groups": ["all", "web0", "web1"]}),
+    )
+}
+
 fn put_action(sim: &mut Simulation, action: &str) -> Result<()> {
     sim.world.change(|setup| setup.edits += 1);
     let (scenario, setup) = (sim.world.scenario, sim.world.setup());
@@ -117,6 +134,7 @@ pub fn flip(sim: &mut Simulation, switch: &Switch) -> Result<bool> {
     }
     let (scenario, is_on) = (sim.world.scenario, !sim.world.setup().has(switch));
     sim.world.change(|setup| {
+        setup.edits += u64::from(*switch == Switch::HostMoved);
         if !setup.switches.remove(switch) {
             setup.switches.insert(switch.clone());
         }
@@ -135,10 +153,12 @@ pub fn flip(sim: &mut Simulation, switch: &Switch) -> Result<bool> {
         Switch::Deleted | Switch::Renamed | Switch::Internal => deploy(sim, Pack::Ops)?,
         Switch::Disabled(ref action) => put_action(sim, action)?,
         Switch::RunnerDisabled => {
-            let path = format!("/runnertypes/{RUNNER}");
-            let mut runner = sim.get(User::Admin, &path)?.body;
-            runner["enabled"] = json!(!is_on);
-            sim.administer("PUT", &path, &runner)?;
+            for name in [RUNNER, REMOTE_RUNNER] {
+                let path = format!("/runnertypes/{name}");
+                let mut runner = sim.get(User::Admin, &path)?.body;
+                runner["enabled"] = json!(!is_on);
+                sim.administer("PUT", &path, &runner)?;
+            }
         }
         Switch::PolicyDisabled(index) => {
             let (reference, body) = files::policy_at(scenario, setup, index);
@@ -150,6 +170,11 @@ pub fn flip(sim: &mut Simulation, switch: &Switch) -> Result<bool> {
                 sim.world.choices_known_from = sim.world.now.saturating_add(CHOICES_TTL);
             }
         }
+        Switch::HostMaintained if is_on => {
+            sim.administer("PUT", "/hosts/own0/maintenance", &json!({"reason": "disk"}))?
+        }
+        Switch::HostMaintained => sim.administer("DELETE", "/hosts/own0/maintenance", &Value::Null)?,
+        Switch::HostJoined | Switch::HostMoved => register_hosts(sim)?,
         Switch::Unshared => put_share(sim, !is_on)?,
         Switch::ColleagueDisabled => {
             sim.administer("PUT", &format!("/users/{}/account", User::Colleague), &json!({"enabled": !is_on}))?;
@@ -166,7 +191,8 @@ pub fn flip(sim: &mut Simulation, switch: &Switch) -> Result<bool> {
         | Switch::KeysWithdrawn
         | Switch::UsesWithdrawn
         | Switch::Demoted
-        | Switch::PoolWithdrawn => {
+        | Switch::PoolWithdrawn
+        | Switch::HostsWithdrawn => {
             sim.administer("PUT", "/rbac/definitions", &User::rbac_definitions(scenario, setup))?;
         }
     }

@@ -46,7 +46,11 @@ impl World<'_> {
     ) -> impl Iterator<Item = &'s Switch> {
         setup.switches.iter().filter(move |switch| match switch {
             Switch::Removed(pack) => Pack::of(action) == Some(*pack),
-            Switch::Deleted | Switch::KeyDeleted | Switch::KeysWithdrawn | Switch::PoolWithdrawn => action == WORK,
+            Switch::Deleted
+            | Switch::KeyDeleted
+            | Switch::KeysWithdrawn
+            | Switch::PoolWithdrawn
+            | Switch::HostsWithdrawn => action == WORK,
             Switch::Internal => action == WORK && workflow.is_none(),
             Switch::Disabled(disabled) => action == disabled,
             Switch::RunnerDisabled => [WORK, WIPE].contains(&action),
@@ -64,6 +68,9 @@ impl World<'_> {
                     || (action == WORK && self.scenario.choices == Some(Choices::Action))
             }
             Switch::Demoted
+            | Switch::HostMaintained
+            | Switch::HostJoined
+            | Switch::HostMoved
             | Switch::SecondEdition(_)
             | Switch::Renamed
             | Switch::PolicyDisabled(_)

@@ -133,6 +133,11 @@ impl World<'_> {
             ("ran for a team's rule", root.requester == User::OpsTeam),
             ("ran with a file", work.input.as_ref().is_some_and(|input| input.report.is_some())),
             ("ran with choices", self.scenario.choices.is_some() && work.action == WORK),
+            ("ran on registered hosts", work.selection.is_some()),
+            (
+                "ran without a host in maintenance",
+                work.selection.as_ref().is_some_and(|hosts| !hosts.skipped.is_empty()),
+            ),
             ("ran in a pool", !work.pool.is_default()),
             ("ran in edition 2", work.pack().is_some_and(|pack| self.setup().has(&Switch::SecondEdition(pack)))),
             ("ran as an internal action", work.action == WORK && self.setup().has(&Switch::Internal)),
