@@ -28,12 +28,14 @@ use crate::show;
 
 const DISK_SIZE: &str = "200m";
 
-/// Returns all workloads, except for three in an upgrade: oversized input kills nodes of earlier releases, and these may
-/// lack flow control, waits and cleanup. Floods need few slots.
+/// Returns all workloads, except for four in an upgrade: oversized input kills nodes of earlier releases, and these may
+/// lack flow control, waits, cleanup and hosts. Floods need few slots.
 fn default_workloads(arguments: &RunArguments) -> Vec<WorkloadKind> {
     let is_safe = |kind: &WorkloadKind| {
-        !matches!(kind, WorkloadKind::Oversized | WorkloadKind::Storms | WorkloadKind::Rollouts)
-            || arguments.former_bin_dir.is_none()
+        !matches!(
+            kind,
+            WorkloadKind::Oversized | WorkloadKind::Storms | WorkloadKind::Rollouts | WorkloadKind::HostLocks
+        ) || arguments.former_bin_dir.is_none()
     };
     let is_useful = |kind: &WorkloadKind| *kind != WorkloadKind::Floods || arguments.slots.is_some();
     WorkloadKind::value_variants().iter().copied().filter(is_safe).filter(is_useful).collect()

@@ -5,6 +5,7 @@
 pub mod alerts;
 pub mod availability;
 pub mod executions;
+pub mod host_locks;
 pub mod leases;
 mod linearizability;
 pub mod oversized;
@@ -51,6 +52,7 @@ pub enum Record {
     Storms(storms::StormsRecord),
     Timers(timers::TimersRecord),
     Policies(policies::PoliciesRecord),
+    HostLocks(executions::RequestedExecutions),
     Workflows(workflows::WorkflowsRecord),
     Registers(registers::RegistersRecord),
     Sensors(sensors::SensorsRecord),
@@ -69,6 +71,7 @@ impl Record {
             Self::Storms(_) => "storms",
             Self::Timers(_) => "timers",
             Self::Policies(_) => "policies",
+            Self::HostLocks(_) => "host-locks",
             Self::Workflows(_) => "workflows",
             Self::Registers(_) => "registers",
             Self::Sensors(_) => "sensors",
@@ -87,6 +90,7 @@ impl Record {
             Self::Storms(record) => storms::check(record),
             Self::Timers(record) => timers::check(record),
             Self::Policies(record) => policies::check(record),
+            Self::HostLocks(record) => host_locks::check(record),
             Self::Workflows(record) => workflows::check(record),
             Self::Registers(record) => registers::check(record),
             Self::Sensors(record) => sensors::check(record),
@@ -118,7 +122,9 @@ impl Record {
             Self::Packs(record) => !record.nodes.is_empty(),
             Self::Rollouts(record) => !record.tasks.is_empty() && record.deployments.version > Some(0),
             Self::Leases(record) => leases::has_results(record),
-            Self::Floods(record) => !record.executions.is_empty() && !record.entries.is_empty(),
+            Self::HostLocks(record) | Self::Floods(record) => {
+                !record.executions.is_empty() && !record.entries.is_empty()
+            }
             Self::Oversized(record) => record.calls.iter().any(|call| call.outcome.ok().is_some()),
         }
     }
@@ -136,7 +142,7 @@ impl Record {
             Self::Rollouts(record) => record.requested.samples(),
             Self::Registers(record) => record.calls.iter().map(Operation::sample).collect(),
             Self::Oversized(record) => record.calls.iter().map(Operation::sample).collect(),
-            Self::Floods(record) => record.samples(),
+            Self::HostLocks(record) | Self::Floods(record) => record.samples(),
             Self::Timers(_) | Self::Sensors(_) | Self::Packs(_) | Self::Leases(_) => Vec::new(),
         }
     }

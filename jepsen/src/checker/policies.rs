@@ -66,7 +66,7 @@ pub fn is_threshold_reached(record: &PoliciesRecord) -> bool {
 }
 
 /// Checks the threshold. Executions without an end don't count: they were killed, and nothing says when.
-fn threshold_holds(entries: &[Entry], threshold: usize) -> Option<Violation> {
+pub(super) fn threshold_holds(entries: &[Entry], threshold: usize) -> Option<Violation> {
     let ends: BTreeMap<&str, i64> =
         entries.iter().filter(|entry| entry.event == "end").map(|entry| (entry.subject.as_str(), entry.at)).collect();
     let mut runs: Vec<(i64, i64, &str)> = entries

@@ -72,6 +72,7 @@ pub fn standstills(run: &RunRecord, ledger_origin: Micros) -> Vec<Standstill> {
             }
             Record::Floods(record) => found.extend(of_actions(&record.entries)),
             Record::Storms(_)
+            | Record::HostLocks(_)
             | Record::Registers(_)
             | Record::Packs(_)
             | Record::Rollouts(_)

@@ -5,6 +5,7 @@
 
 mod executions;
 mod floods;
+mod host_locks;
 mod leases;
 mod oversized;
 mod packs;
@@ -125,6 +126,8 @@ pub enum WorkloadKind {
     Timers,
     /// Executions under a concurrency policy.
     Policies,
+    /// Actions and a workflow that lock overlapping lists of hosts.
+    HostLocks,
     /// Workflows with a join, items and a workflow inside.
     Workflows,
     /// Keys of the datastore, which are read, written, and written only if they are unchanged.
@@ -153,6 +156,7 @@ impl WorkloadKind {
             Self::Storms => Arc::new(storms::Storms::new(shared)?),
             Self::Timers => Arc::new(timers::Timers::default()),
             Self::Policies => Arc::new(policies::Policies::new(shared)?),
+            Self::HostLocks => Arc::new(host_locks::HostLocks::new(shared)?),
             Self::Workflows => Arc::new(workflows::Workflows::new(shared)?),
             Self::Registers => Arc::new(registers::Registers::default()),
             Self::Sensors => Arc::new(sensors::Sensors::new(shared)?),
