@@ -174,6 +174,10 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         Row("Ansible's `raw`", "fleet", "fleet of 200 hosts, Ansible: # s", "{} s"),
         Row("the node's CPU time for 50 logins, with 10,000 more names in `known_hosts`", "fleet",
             "50 logins with 10000 more known hosts: # times", "{} times as much"),
+        Row("200 registered hosts, against their plain addresses", "hosts",
+            "200 registered hosts against plain addresses: # times", "{} times as long"),
+        Row("a command on one host among 10,000, against one among ten", "hosts",
+            "one host among 10000 against one among 10: # times the time, # times", "{} times as long, {} times the CPU"),
     ]),
     "cluster": (RESULT, [
         latency(NOOP.label, "cluster-latency", "cluster, POST to terminal state, noop"),
