@@ -5,7 +5,7 @@ use super::{Traced, template};
 use crate::error::{EvalError, RawEvalError};
 
 /// Functions that read from outside the workflow.
-pub(super) const FUNCTIONS: [&str; 3] = ["config", "st2kv", "outcome"];
+pub(super) const FUNCTIONS: [&str; 4] = ["config", "st2kv", "outcome", "callback_url"];
 
 /// Shell text such as `${#list[@]}` looks like the start of a Jinja comment, so a comment alone makes no template.
 pub fn is_template(text: &str) -> bool {

@@ -105,7 +105,7 @@ impl<'a> Scope<'a> {
     fn variable_problem(&self, name: &str) -> Option<String> {
         match name {
             _ if self.is_parameter(name) => None,
-            "steps" | "config" | "st2kv" => None,
+            "steps" | "config" | "st2kv" | "callback_url" => None,
             "item" => (!self.has_item).then(|| {
                 "\"item\" needs \"for_each\", and has no value in that step's own if, batch and retry. To choose items, \
                  filter the list or use nested steps.".to_owned()
