@@ -82,7 +82,7 @@ fn cases_pass_or_explain_their_failure() -> Result<()> {
 
 #[test]
 fn demo_is_fully_tested() {
-    expect(&source("../../../packs"), "test demo -c", 0, &["3 of 3 tasks, 3 of 3 transitions", "5 passed"]);
+    expect(&source("../../../packs"), "test demo -c", 0, &["3 of 3 tasks, 2 of 2 transitions", "5 passed"]);
 }
 
 #[test]

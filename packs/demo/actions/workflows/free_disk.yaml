@@ -1,4 +1,5 @@
 ---
+# Runs only where a release before 0.5.0 has registered the demo. `st2 pack register demo` replaces it with ../free_disk.yaml.
 version: 1.0
 input:
   - host

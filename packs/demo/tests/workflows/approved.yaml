@@ -1,6 +1,6 @@
 ---
 description: The logs are deleted after approval.
-workflow: actions/workflows/free_disk.yaml
+workflow: actions/free_disk.yaml
 inputs:
   host: web1
 mock_action_executions:

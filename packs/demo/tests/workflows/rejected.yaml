@@ -1,6 +1,6 @@
 ---
 description: Nothing is deleted if the approval is rejected.
-workflow: actions/workflows/free_disk.yaml
+workflow: actions/free_disk.yaml
 inputs:
   host: web1
 mock_action_executions:
