@@ -50,6 +50,7 @@ PACK_ADDITIONS = [
     "docs/reference/criteria.md",
     "docs/reference/datastore.md",
     "docs/reference/inquiries.md",
+    "docs/reference/orquesta.md",
     "docs/reference/policies.md",
     "docs/reference/rules.md",
     "docs/reference/timers.md",
