@@ -195,8 +195,7 @@ impl Summary {
             let _ = writeln!(text, "| `{name}` | {} | {} | {failure} | {recovery} |", row.timed, row.late_failures);
         }
         if self.lateness.count() == 0 {
-            return text
-                + "\nThese runs have no sample of how late a tick is after the loss of the node that fires timers.\n";
+            return text;
         }
         let _ = writeln!(
             text,
