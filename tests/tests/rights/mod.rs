@@ -9,6 +9,7 @@ mod failed_hosts;
 mod hosts;
 mod steps;
 mod tokens;
+mod traps;
 mod values;
 
 use std::os::unix::fs::PermissionsExt;

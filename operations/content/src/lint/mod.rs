@@ -32,6 +32,7 @@ mod secret_references;
 mod shell;
 mod source;
 mod templates;
+mod windows;
 pub(crate) mod workflows;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -214,6 +215,7 @@ impl Run {
         Budget::within(|| choices::check_actions(&source, &known, &mut findings));
         workflows::check(&source, &workflows, &known, &mut findings);
         policies::check_workflows(&source, &workflows, &mut findings);
+        Budget::within(|| windows::check(&source, &mut findings));
         shell::check(&source, &workflows, &known, &mut findings);
         let findings = findings.locate(&source.files);
         Report { pack: source.files.dir.name, findings, unchecked_packs: known.unchecked.into_iter().collect() }

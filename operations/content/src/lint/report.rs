@@ -50,6 +50,7 @@ pub enum Code {
     BroadCancellation,
     PolicyDeadlock,
     BlockedCleanup,
+    MissingLimit,
     UnusedWebhook,
     EditionChange,
     NotChecked,

@@ -71,14 +71,24 @@ fn check_selection(route: &Metadata, source: &PackSource, known: &Known, finding
     }
 }
 
-/// Warns if a call of `core.notify` names a route that its pack doesn't have.
+/// Warns if a call of `core.notify` names a route that its pack doesn't have, or an approval names one that it has.
 pub fn check_call(call: &Call, known: &Known, findings: &mut Findings) {
-    let is_constant = |route: &&str| call.action == NOTIFY_ACTION && !route.contains(['{', '<']);
+    let is_constant = |route: &&str| !route.contains(['{', '<']);
     let Some(route) = call.input["route"].as_str().filter(is_constant) else { return };
     let routes = route.split_once('.').and_then(|(pack, _)| known.packs.get(pack)?.routes.as_ref());
-    if let Some(routes) = routes.filter(|routes| !routes.iter().any(|known| known == route)) {
-        let message = format!("The route \"{route}\" doesn't exist.{}", suggest::hint(route, routes));
-        findings.warning(Code::InvalidParameter, call.input_place.at("route"), message);
+    let Some(routes) = routes else { return };
+    match (call.action.as_str(), routes.iter().any(|known| known == route)) {
+        (NOTIFY_ACTION, false) => {
+            let message = format!("The route \"{route}\" doesn't exist.{}", suggest::hint(route, routes));
+            findings.warning(Code::InvalidParameter, call.input_place.at("route"), message);
+        }
+        ("core.approve", true) => {
+            let message = format!(
+                "An approval's \"route\" is only a label for rules. To send approvals through {route}, add \"approval\" to its events."
+            );
+            findings.warning(Code::IgnoredValue, call.input_place.at("route"), message);
+        }
+        _ => {}
     }
 }
 

@@ -5,6 +5,7 @@ mod actions;
 mod after_fail;
 mod chain;
 mod config_keys;
+mod failures;
 mod inquiries;
 mod jinja_names;
 mod mistral;
@@ -134,6 +135,11 @@ pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known:
             let is_chain = workflow.notation == Notation::Plain && workflow.steps.is_none();
             if let Some(definition) = &workflow.orquesta {
                 actions::check(definition, &Place::file(file), known, findings);
+                failures::check_cleanup(definition, &Place::file(file), findings);
+                // Packs that were written for StackStorm expect its defaults.
+                if source.behavior.continues_only_on_success {
+                    failures::check_limits(definition, &Place::file(file), findings);
+                }
             }
             workflow.check_inputs(&parameters, &Place::file(file).at("input"), findings);
             if is_chain {

@@ -1,0 +1,43 @@
+//! Warnings of definitions that are valid, but don't do what they seem to.
+
+use anyhow::Result;
+use serde_json::json;
+
+use super::{Site, assert_has};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn validation_warns_until_the_definitions_are_corrected() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    site.write("ops/routes/oncall.yaml", json!({"name": "oncall", "chat": {"channel": "ops"}}))?;
+    let window = |name: &str, action: &str, day: &str| {
+        let parameters =
+            json!({"timezone": "Europe/Berlin", "allow": [{"days": [day], "from": "22:00", "to": "23:00"}]});
+        site.write(
+            &format!("ops/policies/{name}.yaml"),
+            json!({"name": name, "resource_ref": action, "policy_type": "action.window", "parameters": parameters}),
+        )
+    };
+    window("all", "ops.*", "sat")?;
+    window("own", "ops.patch", "sun")?;
+    let mut flow = json!({"on_failure": ["undo"], "tasks": {
+        "ask": {"action": "core.ask"},
+        "approve": {"action": "core.approve", "input": {"title": "a", "route": "ops.oncall"}, "next": [{"publish": "old=1", "do": "each"}]},
+        "each": {"action": "core.noop", "with": {"items": "<% ctx(x) %>", "concurrency": 2}},
+        "undo": {"action": "core.echo", "input": {"message": "<% ctx(old) %>"}},
+    }});
+    let warnings =
+        ["never open together", "only a label", "has published \"old\"", "max_failures: 0", "purge_inquiries"];
+    site.workflow("patch", flow.clone())?;
+    let report = site.squall("pack validate ops")?;
+    warnings.iter().for_each(|text| assert_has(&report, text));
+
+    window("own", "ops.patch", "sat")?;
+    flow["vars"] = json!([{"old": 0}]);
+    flow["tasks"]["ask"]["input"] = json!({"ttl": 0});
+    flow["tasks"]["approve"]["input"]["route"] = "oncall".into();
+    flow["tasks"]["each"]["with"]["max_failures"] = 0.into();
+    site.workflow("patch", flow)?;
+    let report = site.squall("pack validate ops")?;
+    assert!(!warnings.iter().any(|text| report.contains(text)), "{report}");
+    Ok(())
+}
