@@ -1,6 +1,7 @@
 //! Warnings of definitions that are valid, but don't do what they seem to.
 
 use anyhow::Result;
+use e2e::repo::manifest;
 use serde_json::json;
 
 use super::{Site, assert_has};
@@ -8,6 +9,7 @@ use super::{Site, assert_has};
 #[tokio::test(flavor = "multi_thread")]
 async fn validation_warns_until_the_definitions_are_corrected() -> Result<()> {
     let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    site.write("ops/pack.yaml", manifest("ops", "1.0.0", "edition: 2\n"))?;
     site.write("ops/routes/oncall.yaml", json!({"name": "oncall", "chat": {"channel": "ops"}}))?;
     let window = |name: &str, action: &str, day: &str| {
         let parameters =
@@ -39,5 +41,17 @@ async fn validation_warns_until_the_definitions_are_corrected() -> Result<()> {
     site.workflow("patch", flow)?;
     let report = site.squall("pack validate ops")?;
     assert!(!warnings.iter().any(|text| report.contains(text)), "{report}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn removal_of_a_team_warns_of_its_own_keys() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    site.write("db.yaml", json!({"name": "db"}))?;
+    site.st2("team set db.yaml")?;
+    site.st2("key set --scope user --user team:db cursor 7")?;
+    let list = "key list --scope user --user team:db";
+    assert_has(site.st2("team delete db")?, list);
+    assert_has(site.st2(list)?, "cursor");
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The unfinished work that a removal or renaming affects.
 
 use model::access::team::GROUP_PREFIX;
-use model::{Execution, Resource, Status, Team, Teams};
+use model::{Execution, KeyValue, Resource, Scope, Status, Team, Teams};
 use store::{Condition, Query, Store, StoreExt};
 
 use crate::executions::admit::facts;
@@ -148,10 +148,22 @@ async fn caller_warning(store: &dyn Store, before: &Teams, after: &Teams, pack: 
     }))
 }
 
+/// Warns of keys in the own scope of a team that is deleted or renamed.
+async fn stranded_keys(store: &dyn Store, team: &Team) -> Result<Option<String>> {
+    let owner = team.principal().to_string();
+    let prefix = KeyValue::stored_name(Scope::User, &owner, "");
+    let query = Query::eq("scope", Scope::User.as_str()).and(Condition::Prefix("name", prefix));
+    let exists = store.find_first::<KeyValue>(&query).await?.is_some();
+    Ok(exists.then(|| format!("The keys in the user scope of team {} stay under that name. To list them, run: st2 key list --scope user --user {owner}", team.name)))
+}
+
 /// Names the unfinished executions of the packs that leave their teams, and those that may lose a right.
 pub async fn team_warnings(store: &dyn Store, before: &Teams, after: &Teams) -> Result<Vec<String>> {
     let mut warnings = Vec::new();
     for team in before.iter() {
+        if after.get(&team.name).is_none() {
+            warnings.extend(stranded_keys(store, team).await?);
+        }
         for (right, query) in after.get(&team.name).map(|next| withdrawn_rights(team, next)).unwrap_or_default() {
             if let Some(ids) = list(store, query).await? {
                 warnings.push(format!(
