@@ -183,7 +183,7 @@ async fn re_run(context: &Context) -> Result<()> {
     };
     options.pool = matches.text("pool");
     options.override_window = matches.text("override-window");
-    if !tasks.is_empty() {
+    if !tasks.is_empty() || matches.has("failed-only") {
         // StackStorm has no such view, and the right to re-run doesn't include it.
         let view = context.client.call(api::workflows::GetWorkflowView { id: id.to_owned() }).await;
         let is_named = |affected: &Vec<String>| {
@@ -193,6 +193,8 @@ async fn re_run(context: &Context) -> Result<()> {
         if let Some(warning) = view.and_then(|view| view.rerun_warning) {
             crate::terminal::print_line_to_stderr(&format!("WARNING: {warning}"));
         }
+    }
+    if !tasks.is_empty() {
         options.tasks = Some(tasks.to_vec());
         options.reset = Some(tasks.iter().filter(|name| !keep.contains(name)).cloned().collect());
     }

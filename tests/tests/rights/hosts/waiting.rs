@@ -136,3 +136,15 @@ async fn changes_of_a_host_take_turns() -> Result<()> {
     assert_eq!(fleet.reached(), "1223");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rerun_of_failed_hosts_warns_of_the_rollback() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let change = json!({"name": "change", "for_each": "group:web", "host": "{{ item }}", "run": "false"});
+    fleet.steps("roll", json!({"steps": [change], "on_failure": [{"name": "undo", "run": "true"}]}))?;
+    fleet.st2("pack install ./ops")?;
+    let id = fleet.admin.run("ops.roll", json!({})).await?;
+    fleet.admin.finished(&id, TEST_TIMEOUT).await;
+    assert_has(fleet.st2(&format!("execution re-run {id} --failed-only --dry-run"))?, "has already run (undo)");
+    Ok(())
+}
