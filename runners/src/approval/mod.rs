@@ -4,6 +4,8 @@ mod details;
 
 use api::inquiries::Approval;
 use async_trait::async_trait;
+use domain::executions::admit::approval_policy::host_lines;
+use domain::executions::record::large;
 use domain::executions::wait::approval::is_requester;
 use domain::executions::wait::approval_events;
 use domain::executions::wait::approval_settings::{Deciders, REMIND, check_title, reminder_delays};
@@ -16,6 +18,7 @@ use serde_json::json;
 
 use crate::inquirer::{dispatch_trigger, ttl};
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
+use crate::worker::until_store_answers;
 
 pub struct ApprovalRunner;
 
@@ -55,6 +58,14 @@ impl Parameters {
     }
 }
 
+/// Names the selected hosts of the workflow whose task asks.
+async fn hosts_of_workflow(run: &Attempt<'_>) -> Option<String> {
+    let parent = run.execution.parent?;
+    let read = || async { large::read(run.services, parent).await.map_err(domain::DomainError::from) };
+    let workflow = Box::pin(until_store_answers(&run.stop, read)).await?.ok()??;
+    Some(host_lines(&workflow).join("\n")).filter(|lines| !lines.is_empty())
+}
+
 #[async_trait]
 impl Runner for ApprovalRunner {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
@@ -65,6 +76,9 @@ impl Runner for ApprovalRunner {
             reminder_delays(run.parameters.runner.get(REMIND)).map_err(|error| AttemptError(error.to_string()))?;
         let Parameters { mut title, details, users, roles, route, allow_requester } = parameters;
         let mut details = details.unwrap_or_default();
+        if let Some(hosts) = hosts_of_workflow(run).await {
+            details = format!("{hosts}\n\n{details}").trim_end().to_owned();
+        }
         if let Some(rerun) = run.execution.continuation.as_ref().filter(|rerun| !rerun.edits.is_empty()) {
             title = format!("Re-run with changes: {}", title.trim());
             details = format!("{}\n\n{details}", rerun.edits.join("\n")).trim_end().to_owned();

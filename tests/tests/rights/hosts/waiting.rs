@@ -69,6 +69,7 @@ async fn steps_keep_their_hosts_and_clean_up_where_they_ran() -> Result<()> {
     let done = fleet.admin.finished(&id, TEST_TIMEOUT).await;
     assert_eq!((&done["status"], &done["skipped_hosts"]), (&json!("succeeded"), &json!(["web2"])), "{done}");
     assert_eq!(fleet.reached(), "11");
+    assert_has(fleet.st2(&format!("execution get {id}"))?, "are skipped: web2");
     Ok(())
 }
 
@@ -146,5 +147,17 @@ async fn a_rerun_of_failed_hosts_warns_of_the_rollback() -> Result<()> {
     let id = fleet.admin.run("ops.roll", json!({})).await?;
     fleet.admin.finished(&id, TEST_TIMEOUT).await;
     assert_has(fleet.st2(&format!("execution re-run {id} --failed-only --dry-run"))?, "has already run (undo)");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_step_shows_its_approvers_the_hosts() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let parameters = json!({"hosts": {"type": "string", "format": "host", "default": "group:web,-host:web3,box"}});
+    fleet.steps("roll", json!({"parameters": parameters, "steps": [{"name": "ask", "approve": {"title": "Go?"}}]}))?;
+    fleet.st2("pack install ./ops")?;
+    fleet.admin.run("ops.roll", json!({})).await?;
+    let (id, _) = fleet.question().await?;
+    assert_has(fleet.st2(&format!("inquiry get {id}"))?, "Hosts (3): the address \"box\", web1, web2");
     Ok(())
 }

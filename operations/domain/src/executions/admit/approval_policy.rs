@@ -1,9 +1,11 @@
 //! The policy `action.approval`: each execution of an action [waits](super::awaited_approvals) for an approval of its own.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use expr::FetchedKeys;
 use model::execution::{Continuation, UntrustedText};
+use model::host::selector::Selector;
 use model::{Execution, Id, Object, Policy, ResourceSnapshot};
 use serde_json::Value;
 
@@ -130,10 +132,7 @@ fn describe(services: &Services, policy: &Policy, execution: &Execution, paramet
     lines.extend(execution.cause.iter().map(|cause| format!("Rule: {}", cause.rule_ref)));
     lines.extend(execution.started_by.iter().map(|user| format!("Started by: {user}")));
     lines.extend(execution.pool.unless_default().map(|pool| format!("Pool: {pool}")));
-    if let Some(selection) = &execution.selection {
-        lines.extend(host_line("Hosts", selection.hosts.keys()));
-        lines.extend(host_line("Skipped hosts", selection.skipped.keys()));
-    }
+    lines.extend(host_lines(execution));
     lines.extend(execution.delay.map(|_| format!("Not before: {}", execution.ready_at())));
     let reason = execution.context.window_override().and_then(|decision| decision.reason.as_deref());
     lines.extend(reason.map(|reason| format!("Overrides windows: {}", Value::from(reason))));
@@ -162,10 +161,22 @@ fn describe(services: &Services, policy: &Policy, execution: &Execution, paramet
     lines
 }
 
-fn host_line<'a>(label: &str, names: impl ExactSizeIterator<Item = &'a String>) -> Option<String> {
-    let (count, list) = (names.len(), Vec::from_iter(names.map(String::as_str)).join(", "));
-    let rest = if list.len() > MAX_HOSTS_CHARS { "… (the execution lists all)" } else { "" };
-    (count > 0).then(|| format!("{label} ({count}): {list:.MAX_HOSTS_CHARS$}{rest}"))
+/// Names the hosts of an execution with selectors for its approvers, including any plain addresses beside them.
+pub fn host_lines(execution: &Execution) -> Vec<String> {
+    let Some(selection) = &execution.selection else { return Vec::new() };
+    let items = selection.lists.values().flat_map(|list| &list.items);
+    let hosts = BTreeSet::from_iter(
+        items.map(|item| Selector::host_in(item).map_or_else(|| format!("the address {item:?}"), str::to_owned)),
+    );
+    let line = |(label, names): (&str, BTreeSet<String>)| {
+        let (count, list) = (names.len(), Vec::from_iter(names).join(", "));
+        let rest = if list.len() > MAX_HOSTS_CHARS { "… (the execution lists all)" } else { "" };
+        (count > 0).then(|| format!("{label} ({count}): {list:.MAX_HOSTS_CHARS$}{rest}"))
+    };
+    [("Hosts", hosts), ("Skipped hosts", selection.skipped.keys().cloned().collect())]
+        .into_iter()
+        .filter_map(line)
+        .collect()
 }
 
 /// Returns the given parameters and the action's defaults, with secrets masked.
