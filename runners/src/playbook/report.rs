@@ -172,6 +172,14 @@ impl<'a> Report<'a> {
                     "Playbooks can't use this host's stored key. Pass private_key, or authorize the node's key. ",
                 );
             }
+            // This is all that ssh says when its proxy has ended.
+            if let Some(end) = &mut host.failure
+                && selected.has_stored_key(name)
+                && end.reason.contains("closed by UNKNOWN port")
+            {
+                end.reason
+                    .insert_str(0, "The jump host failed. Give it an IdentityFile in the node's ssh configuration. ");
+            }
         }
     }
 

@@ -31,6 +31,11 @@ impl SelectedHosts {
                 .remove(name)
                 .zip(selection.hosts.get(name))
                 .ok_or_else(|| AttemptError(format!("Host \"{name}\" was deleted.")))?;
+            if host.rejected_key.is_some() {
+                return Err(AttemptError(format!(
+                    "Host \"{name}\" has presented a host key that isn't trusted. Check it with `st2 host test {name}`, or leave it out with -host:{name}."
+                )));
+            }
             selected.push(Host { login: admitted.login.clone(), ..host });
         }
         Ok(Self(selected))

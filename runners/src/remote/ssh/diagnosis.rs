@@ -12,10 +12,10 @@ use super::plan::RouteError;
 use super::{ConnectError, Connection, NoRoute, Reuse, Route, SshClient, Via};
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
-/// Somebody waits for the answer.
+/// Short, because a person waits for the answer.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
-const JUMP_HOST_ADVICE: &str = "Check the jump host's entry in the node's ssh configuration. It needs an IdentityFile there, \
-                                or the node's ssh.key_file: a stored key is never offered to a jump host.";
+const JUMP_HOST_ADVICE: &str = "Check that the jump host is up, and check its entry in the node's ssh configuration. To log in \
+    there, the node needs an IdentityFile or ssh.key_file: a stored key is never offered to a jump host.";
 
 impl SshClient {
     /// Logs in anew, and adds the steps that have succeeded to `checks`. The error is the step that has failed.

@@ -64,6 +64,9 @@ async fn ansible_supplies_hosts_and_runs_on_them() -> Result<()> {
     parameters["private_key"] = std::fs::read_to_string(fleet.sshd.key())?.into();
     let result = fleet.outcome(&fleet.admin, "core.playbook", parameters.clone()).await?;
     assert_eq!(fleet.reached(), "2", "{result}");
+    fleet.st2(&format!("host trust web2 SHA256:{}", "A".repeat(43)))?;
+    assert_has(fleet.remote(&fleet.admin, "host:web2").await?, "has changed");
+    assert_has(fleet.outcome(&fleet.admin, "core.playbook", parameters.clone()).await?, "isn't trusted");
     for hosts in ["", "app1x", "host:web2,all"] {
         parameters["hosts"] = hosts.into();
         assert_has(fleet.outcome(&fleet.admin, "core.playbook", parameters.clone()).await?, "takes selectors");
