@@ -1,6 +1,7 @@
 //! Registered hosts. Work reads the ones that it names from the store, so its cost doesn't depend on how many there are,
 //! and no node acts on a former address.
 
+pub mod lists;
 pub mod ssh_keys;
 pub mod trust;
 

@@ -136,7 +136,8 @@ impl HostRequest {
         }
         // Without registered hosts, such a text means what its workflow makes of it.
         written.lists.retain(|name, list| {
-            plan.takes_selectors(name) && has_selector(list) && (has_hosts || !plan.is_workflow())
+            let has_typo = has_hosts && HostItem::split(list).any(crate::hosts::lists::is_misspelled);
+            plan.takes_selectors(name) && (has_selector(list) || has_typo) && (has_hosts || !plan.is_workflow())
         });
         if written.lists.is_empty() {
             return Ok(selection);

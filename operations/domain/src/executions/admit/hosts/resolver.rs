@@ -5,7 +5,6 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use model::execution::Purpose;
-use model::execution::hosts::MAX_HOSTS;
 use model::host::selection::{HostSelection, SelectedHost};
 use model::host::selector::{HostItem, Selector};
 use model::{Execution, Host, Id, OwnedPrincipal};
@@ -14,11 +13,8 @@ use super::checks;
 use super::cleanup::EarlierTasks;
 use crate::executions::basis::approved_hosts::ApprovedHosts;
 use crate::executions::record::large;
-use crate::hosts::{self, HostsByName};
+use crate::hosts::{self, HostsByName, lists};
 use crate::{DomainError, Result, Services};
-
-/// Maximum number of groups in one list.
-const MAX_GROUPS: usize = 200;
 
 pub(super) struct Resolver<'a> {
     services: &'a Services,
@@ -66,7 +62,10 @@ impl<'a> Resolver<'a> {
             HostItem::Included(Selector::Host(name)) | HostItem::Excluded(Selector::Host(name)) => Some(name),
             _ => None,
         }));
-        let wanted = self.expand(list).await?;
+        for group in lists::groups_in(list).map_err(DomainError::Invalid)? {
+            self.pin_members(group).await?;
+        }
+        let wanted = lists::expand(list, &self.selection.groups).map_err(DomainError::Invalid)?;
         let names = wanted.iter().filter_map(|item| Selector::host_in(item)).chain(named.iter().copied());
         let unread = Vec::from_iter(BTreeSet::from_iter(names.filter(|name| !self.known.contains_key(*name))));
         self.known.extend(hosts::named(self.services, unread).await?);
@@ -90,38 +89,7 @@ impl<'a> Resolver<'a> {
         }
     }
 
-    /// Returns the items without groups, exclusions and repetitions.
-    async fn expand(&mut self, list: &str) -> Result<Vec<String>> {
-        let (mut included, mut excluded, mut seen, mut groups) = (Vec::new(), HashSet::new(), HashSet::new(), 0);
-        for item in HostItem::split(list) {
-            let items = match item {
-                HostItem::Plain(text) if text.starts_with(['-', '!']) => {
-                    return Err(DomainError::Invalid(format!(
-                        "{text:?} isn't a host. To leave one out, write -host:NAME."
-                    )));
-                }
-                HostItem::Plain(text) => vec![text.to_owned()],
-                HostItem::Included(Selector::Group(group)) | HostItem::Excluded(Selector::Group(group)) => {
-                    groups += 1;
-                    self.members(group).await?.iter().map(|name| Selector::Host(name).to_string()).collect()
-                }
-                HostItem::Included(host) | HostItem::Excluded(host) => vec![host.to_string()],
-            };
-            match item {
-                HostItem::Excluded(_) => excluded.extend(items),
-                _ => included.extend(items.into_iter().filter(|item| seen.insert(item.clone()))),
-            }
-            if groups > MAX_GROUPS || included.len().max(excluded.len()) > MAX_HOSTS {
-                return Err(DomainError::Invalid(format!(
-                    "A list can select {MAX_HOSTS} hosts, and name {MAX_GROUPS} groups."
-                )));
-            }
-        }
-        included.retain(|item| !excluded.contains(item));
-        Ok(included)
-    }
-
-    async fn members(&mut self, group: &str) -> Result<Vec<String>> {
+    async fn pin_members(&mut self, group: &str) -> Result<()> {
         let pinned = self
             .selection
             .groups
@@ -144,8 +112,8 @@ impl<'a> Resolver<'a> {
                 None => format!("No host is in group \"{group}\". `st2 host list` shows the hosts with their groups."),
             }));
         }
-        self.selection.groups.insert(group.to_owned(), members.clone());
-        Ok(members)
+        self.selection.groups.insert(group.to_owned(), members);
+        Ok(())
     }
 
     /// Returns `None` if the host is skipped.
