@@ -23,6 +23,8 @@ pub struct WorkflowTest {
     pub workflow: String,
     /// The workflow's inputs. The defaults of its action's parameters apply.
     pub inputs: Option<Object>,
+    /// The names of the hosts in each group that the workflow selects.
+    pub groups: Option<BTreeMap<String, Vec<String>>>,
     pub context: Option<TestContext>,
     pub datastore: Option<TestDatastore>,
     /// The pack's configuration, for `config()` and for defaults that read `config_context`.

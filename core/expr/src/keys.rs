@@ -64,11 +64,9 @@ pub trait KeySource: Debug + Send + Sync {
     fn callback_url(&self, _signal: &str) -> KeyLookup {
         KeyLookup::Refused("callback_url() only has a value while a workflow runs.".to_owned())
     }
-    /// Returns the hosts that a list with selectors stands for, separated by commas. They are fetched like a key. Without a
-    /// node, each selector stands for itself.
-    fn select_hosts(&self, list: &str, _is_cleanup: bool) -> KeyLookup {
-        let included = Vec::from_iter(list.split(',').map(str::trim).filter(|item| !item.starts_with('-')));
-        KeyLookup::Value { value: included.join(","), secret: false }
+    /// Returns the hosts that a list with selectors stands for, separated by commas. They are fetched like a key.
+    fn select_hosts(&self, _list: &str, _is_cleanup: bool) -> KeyLookup {
+        KeyLookup::Refused("Hosts can only be selected while a workflow runs.".to_owned())
     }
 
     /// Returns the value of `config()`, which is fetched like a key.

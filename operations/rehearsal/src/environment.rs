@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use api::test_files::TestDatastore;
+use api::test_files::{TestDatastore, WorkflowTest};
 use domain::rendering::pack_config::{fill_defaults, without_unset};
 use expr::{ConfigLookup, DecryptError, KeyLookup, KeyRequest, KeySource};
 use model::{Object, Scope, Timestamp};
 use parking_lot::Mutex;
 use serde_json::Value;
 
+use crate::hosts::TestGroups;
 use crate::secret_references::with_placeholders;
 use crate::{Result, TestedPack};
 
@@ -47,6 +48,7 @@ pub(crate) struct TestKeys<'a> {
     /// The value of `config()` in a workflow.
     config: Object,
     requires_keys: bool,
+    pub groups: TestGroups,
     missing: Mutex<BTreeSet<(Scope, String)>>,
     now: Mutex<Option<Timestamp>>,
 }
@@ -57,14 +59,16 @@ impl<'a> TestKeys<'a> {
             values,
             config: Object::new(),
             requires_keys: pack.behavior.requires_keys,
+            groups: TestGroups::default(),
             missing: Mutex::default(),
             now: Mutex::default(),
         }
     }
 
     /// Returns the datastore and the configuration of a workflow's test.
-    pub fn for_workflow(pack: &TestedPack, values: Option<&'a TestDatastore>, config: Option<&Object>) -> Self {
-        Self { config: workflow_config(pack, config), ..Self::new(pack, values) }
+    pub fn for_workflow(pack: &TestedPack, values: Option<&'a TestDatastore>, test: &WorkflowTest) -> Self {
+        let groups = TestGroups::new(test.groups.clone().unwrap_or_default());
+        Self { config: workflow_config(pack, test.config.as_ref()), groups, ..Self::new(pack, values) }
     }
 
     /// Sets the value of `now()` in expressions.
@@ -110,6 +114,12 @@ impl KeySource for TestKeys<'_> {
 
     fn callback_url(&self, signal: &str) -> KeyLookup {
         KeyLookup::Value { value: format!("https://squall.example/callbacks/{signal}"), secret: false }
+    }
+
+    fn select_hosts(&self, list: &str, _is_cleanup: bool) -> KeyLookup {
+        self.groups
+            .expand(list)
+            .map_or_else(KeyLookup::Refused, |items| KeyLookup::Value { value: items.join(","), secret: false })
     }
 
     fn pack_config(&self) -> ConfigLookup<'_> {

@@ -7,6 +7,7 @@
 mod compare;
 mod environment;
 pub mod export;
+mod hosts;
 mod installed;
 mod pack;
 mod rules;

@@ -6,6 +6,7 @@ use api::test_files::{MockExecution, TestContext, TestDuration, WorkflowTest};
 use domain::executions::record::mask::ExecutionMask;
 use domain::executions::record::secrets::{self, ExecutionSecrets};
 use domain::executions::show::view;
+use domain::hosts::lists::Groups;
 use domain::secrets::masking::Masker;
 use domain::services::catalog::{Plan, mentions_config};
 use domain::{DomainError, Result, Services};
@@ -15,6 +16,7 @@ use model::schema::MASK;
 use model::{Execution, Object, Status};
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
+use workflow::steps::script_fields;
 
 use crate::InstalledWorkflow;
 use crate::pack::MAX_FILE_BYTES;
@@ -64,6 +66,7 @@ impl Recording {
             description: Some(format!("Repeats execution {id} of {}.", execution.action)),
             workflow: workflow.file.clone(),
             inputs: Some(recorder.inputs(&workflow.plan, execution, &parameters).await?),
+            groups: groups(execution),
             context: recorder.context(workflow, execution),
             now: recorder.words.contains("now").then(|| execution.start_timestamp.to_string()),
             ..WorkflowTest::default()
@@ -71,6 +74,14 @@ impl Recording {
         let children = recorder.children(&children).await?;
         Ok(Self { test, status, output: to_object(&result["output"]).into(), children, masker: recorder.masker })
     }
+}
+
+/// Returns the members of the groups that an execution has selected, without those that it has skipped.
+fn groups(execution: &Execution) -> Option<Groups> {
+    let selection = execution.selection.as_ref()?;
+    let mut groups = selection.groups.clone();
+    groups.values_mut().for_each(|members| members.retain(|name| !selection.skipped.contains_key(name)));
+    Some(groups)
 }
 
 async fn read_children(services: &Services, parent: &Execution) -> Result<Vec<Execution>> {
@@ -198,6 +209,10 @@ impl Recorder<'_> {
                 result: Some(result).filter(|result| !result.is_null()),
                 ..MockExecution::default()
             };
+            let plan = Plan::of_execution(self.services, child).await?;
+            let is_script = plan.action.step_source.is_some() && !plan.is_workflow();
+            let parameters =
+                if is_script { script_fields(&plan.action.parameters, to_object(&parameters)) } else { parameters };
             recorded.push(RecordedChild { mock, parameters });
         }
         Ok(recorded)

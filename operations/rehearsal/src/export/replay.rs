@@ -60,7 +60,7 @@ pub(super) fn replay(
             mock_action_executions: Some(mocks.collect()),
             ..recording.test.clone()
         };
-        let keys = TestKeys::for_workflow(&installed.pack, Some(keys), test.config.as_ref());
+        let keys = TestKeys::for_workflow(&installed.pack, Some(keys), &test);
         let rehearsal = Budget::transient(|| workflow.rehearse(&installed.pack, &test, &keys));
         let missing = keys.missing();
         if !missing.is_empty() {

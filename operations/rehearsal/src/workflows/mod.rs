@@ -66,7 +66,7 @@ impl TestedWorkflow {
         {
             return Ok(expectations::check_inspection(expected, &self.faults));
         }
-        let keys = TestKeys::for_workflow(pack, test.datastore.as_ref(), test.config.as_ref());
+        let keys = TestKeys::for_workflow(pack, test.datastore.as_ref(), test);
         let rehearsal = self.rehearse(pack, test, &keys)?;
         self.coverage.add(&rehearsal.conductor);
         for name in test.expected_task_inputs.iter().flat_map(|inputs| inputs.keys()) {
@@ -85,7 +85,8 @@ impl TestedWorkflow {
     /// Runs the workflow with a test's inputs and mocks until nothing can proceed.
     pub fn rehearse(&self, pack: &TestedPack, test: &WorkflowTest, keys: &TestKeys<'_>) -> Result<Rehearsal> {
         if self.faults.is_empty() {
-            return driver::run(pack, self, test, keys);
+            let rehearsal = driver::run(pack, self, test, keys);
+            return keys.groups.require_complete().and(rehearsal);
         }
         let line = |fault: &InspectionFault| match &fault.spec_path {
             Some(place) => format!("\n  {place}: {}", fault.message),

@@ -1,15 +1,16 @@
 //! The context and inputs with which a workflow starts.
 
 use api::test_files::WorkflowTest;
+use expr::Context;
 use expr::params::render_final;
-use expr::{Context, KeySource};
+use model::host::selector::{has_selector, list_in};
 use model::resource::to_object;
 use model::{Object, WorkflowLanguage};
 use serde_json::{Value, json};
 use workflow::orquesta::{Identity, merge};
 
 use super::TestedWorkflow;
-use crate::environment::{USER, template_variables, workflow_config};
+use crate::environment::{TestKeys, USER, template_variables, workflow_config};
 use crate::secret_references::with_placeholders;
 use crate::test_file::suggestion;
 use crate::{Result, TestedPack};
@@ -39,7 +40,7 @@ pub(super) fn inputs(
     workflow: &TestedWorkflow,
     test: &WorkflowTest,
     context: &Object,
-    keys: &dyn KeySource,
+    keys: &TestKeys<'_>,
 ) -> Result<Object> {
     let plan = context["st2"]["action"].as_str().and_then(|action| pack.actions.get(action));
     let mut schemas = plan.map(|plan| with_placeholders(plan.action.parameters.clone())).unwrap_or_default();
@@ -58,5 +59,13 @@ pub(super) fn inputs(
     let completed = render_final([&schemas, &Object::new()], &inputs, &Context { vars: &vars, keys });
     let advice = "If a default reads the configuration or a key, add that to \"config\" or \"datastore\".";
     inputs.extend(completed.map_err(|error| format!("inputs: {error}\n{advice}"))?.action);
+    // Without groups, as on a node without hosts, Orquesta gets such a text unchanged.
+    let plan = plan.filter(|_| test.groups.is_some() || workflow.program.definition.steps.is_some());
+    for (_, value) in inputs.iter_mut().filter(|(name, _)| plan.is_some_and(|plan| plan.takes_selectors(name))) {
+        if let Some(list) = list_in(value).filter(|list| has_selector(list)) {
+            let items = keys.groups.expand(&list)?;
+            *value = if value.is_array() { items.into() } else { items.join(",").into() };
+        }
+    }
     Ok(inputs)
 }

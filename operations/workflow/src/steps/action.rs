@@ -148,6 +148,20 @@ impl Call {
     }
 }
 
+/// Returns the parameters of a script's execution under the keys of its step.
+pub fn script_fields(schemas: &Object, parameters: Object) -> Value {
+    let mut fields = json!({});
+    for (name, value) in parameters {
+        let schema = schemas.get(&name).unwrap_or(&Value::Null);
+        match schema["env"].as_str() {
+            Some(variable) => fields[if schema["type"] == "file" { "files" } else { "env" }][variable] = value,
+            None if name == "hosts" => fields["host"] = value,
+            None => fields["input"][name] = value,
+        }
+    }
+    fields
+}
+
 pub(super) fn is_one_host(text: &str) -> bool {
     !text.contains(',')
         && matches!(

@@ -14,7 +14,7 @@ use model::{Object, WorkflowLanguage};
 use pycompat::yaml::Outline;
 use serde_json::Value;
 
-pub use self::action::{NESTED_ACTION, SCRIPT_ACTION, StepAction, StepRequest};
+pub use self::action::{NESTED_ACTION, SCRIPT_ACTION, StepAction, StepRequest, script_fields};
 pub use self::syntax::{Body, Step, Steps};
 pub use self::translation::{StepTask, StepsOrigin};
 

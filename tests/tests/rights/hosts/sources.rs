@@ -73,3 +73,24 @@ async fn ansible_supplies_hosts_and_runs_on_them() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_exported_test_has_the_groups_of_its_run() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let each = |name: &str, hosts: &str| json!({"name": name, "for_each": hosts, "host": "{{ item }}", "env": {"NAME": "{{ item | host_name }}"}, "run": "true"});
+    let parameters = json!({"hosts": {"type": "array", "format": "host", "default": ["group:web"]}});
+    fleet.steps("roll", json!({"parameters": parameters, "steps": [each("given", "{{ hosts }}"), each("fixed", "group:web,-host:web1")]}))?;
+    fleet.st2("pack install ./ops")?;
+    fleet.st2("host maintenance web2 --reason disk")?;
+    let id = fleet.admin.run("ops.roll", json!({})).await?;
+    fleet.admin.finished(&id, test_support::TEST_TIMEOUT).await;
+    let test = fleet.admin.get(&format!("/v1/executions/{id}/test")).await?;
+    assert_eq!(test["warnings"], json!([]), "{test}");
+    assert_has(&test["content"], "NAME: web3");
+    fleet.write(
+        "ops/tests/workflows/roll.yaml",
+        json!({"workflow": "actions/roll.yaml", "expected_workflow_status": "failed"}),
+    )?;
+    assert_has(fleet.squall("pack test ops").unwrap_err(), "List its hosts in the test");
+    Ok(())
+}
