@@ -55,3 +55,17 @@ async fn removal_of_a_team_warns_of_its_own_keys() -> Result<()> {
     assert_has(site.st2(list)?, "cursor");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_share_warns_of_the_hosts_of_steps() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    site.write("ops/pack.yaml", manifest("ops", "1.0.0", "edition: 2\n"))?;
+    let step = json!({"name": "each", "for_each": "{{ on }}", "steps": [{"name": "one", "host": "{{ item }}", "run": "true"}]});
+    site.write(
+        "ops/actions/roll.yaml",
+        json!({"name": "roll", "parameters": {"on": {"type": "array"}}, "steps": [step]}),
+    )?;
+    site.st2("pack install ./ops")?;
+    assert_has(site.st2("action share ops.roll ana")?, "choose any host");
+    Ok(())
+}

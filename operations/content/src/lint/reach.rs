@@ -10,6 +10,7 @@ use futures::future::BoxFuture;
 use model::runner::{Control, has_listed_values};
 use model::{Action, Teams};
 use serde_json::Value;
+use workflow::steps::{Body, Step, Steps};
 
 use super::code::{self, Notation};
 use super::shell::{Taint, accepts_text};
@@ -85,14 +86,15 @@ impl Search<'_> {
                 control => control.reach(),
             });
             if !flow.action.is_bundled() {
-                flows.extend(self.next_flows(&flow).await?);
+                flows.extend(self.next_flows(&flow, &mut effects).await?);
             }
         }
         Ok(effects)
     }
 
     /// Returns the flows into the action's defaults and into the inputs of its tasks.
-    async fn next_flows(&mut self, flow: &Flow) -> Result<Vec<Flow>> {
+    /// Adds the effects on the scripts of its steps.
+    async fn next_flows(&mut self, flow: &Flow, effects: &mut BTreeSet<&'static str>) -> Result<Vec<Flow>> {
         let Flow { action, parameter, .. } = flow;
         let into = |action: &Arc<Action>, name: &String, value: &Value| Flow {
             action: action.clone(),
@@ -108,6 +110,9 @@ impl Search<'_> {
         let Some(Some(workflow)) = self.workflows.get(&action.reference) else { return Ok(flows) };
         let mut taint = Taint::of_variable(parameter, workflow.notation);
         taint.spread(&workflow.assignments);
+        if workflow.steps.iter().flat_map(Steps::lists).any(|(_, steps)| reaches_host(steps, &taint)) {
+            effects.extend(Control::Hosts.reach());
+        }
         for call in &workflow.calls {
             let Some(called) = self.services.catalog.action(&call.action).await? else { continue };
             let mut taint = taint.clone();
@@ -117,6 +122,17 @@ impl Search<'_> {
         }
         Ok(flows)
     }
+}
+
+fn reaches_host(steps: &[Step], outer: &Taint) -> bool {
+    steps.iter().any(|step| {
+        let mut taint = outer.clone();
+        taint.spread(&Vec::from_iter(step.for_each.clone().map(|items| ("item".to_owned(), items))));
+        match &step.body {
+            Body::Run { fields, .. } => fields.get("host").is_some_and(|host| taint.reaches(host)),
+            _ => reaches_host(step.nested(), &taint),
+        }
+    })
 }
 
 fn is_one_expression(text: &str) -> bool {

@@ -46,7 +46,7 @@ pub struct Workflow {
     pub assignments: Vec<(String, Value)>,
     pub calls: Vec<Call>,
     config_reads: Vec<config_keys::ConfigRead>,
-    steps: Option<Steps>,
+    pub steps: Option<Steps>,
     orquesta: Option<Definition>,
 }
 
