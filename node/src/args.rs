@@ -145,6 +145,9 @@ pub struct PackNewArguments {
     /// Author in pack.yaml [default: $USER].
     #[arg(long)]
     pub author: Option<String>,
+    /// Write the sample workflow as one file with steps. Nodes before 0.5.0 can't install such a pack.
+    #[arg(long, conflicts_with = "from_crontab")]
+    pub steps: bool,
     #[command(flatten)]
     pub crontab: CrontabArguments,
 }

@@ -56,11 +56,26 @@ pub fn run(arguments: &PackNewArguments) -> Result<()> {
     }
     let author = serde_json::to_string(&author)?;
     let fill = |text: &str| text.replace("PACK_REF", &name).replace("PACK_AUTHOR", &author);
-    write_pack(directory, TEMPLATES.iter().map(|&(file, text)| (file.to_owned(), fill(text))))?;
+    let files = TEMPLATES.iter().filter_map(|&(file, text)| {
+        let text = if arguments.steps { with_steps(file, text)? } else { text.to_owned() };
+        Some((file.to_owned(), fill(&text)))
+    });
+    write_pack(directory, files)?;
     print(&format!(
         "{created} Next steps:\n\n  cd {enter}\n  squall pack validate .\n  squall pack test -x .\n  \
          st2 pack install .\n  st2 run {name}.welcome name=Ana"
     ))
+}
+
+/// Returns a template's text in a pack whose workflow has steps; `None` if that pack lacks the file.
+fn with_steps(file: &str, text: &str) -> Option<String> {
+    const ACTION: &str = "actions/welcome.yaml";
+    const DEFINITION: &str = "actions/workflows/welcome.yaml";
+    match file {
+        ACTION => Some(include_str!("../pack-template/welcome_steps.yaml").to_owned()),
+        DEFINITION => None,
+        _ => Some(text.replace(DEFINITION, ACTION)),
+    }
 }
 
 pub fn default_author() -> String {

@@ -108,6 +108,10 @@ fn new_pack_is_valid_and_passes() -> Result<()> {
     expect(root, "test", 1, &["is not a pack", "packs/shop"]);
     expect(root, "new packs/shop", 1, &["already exists"]);
     expect(root, "new My-Pack", 1, &["not a valid pack name"]);
+    expect(root, "new --steps short", 0, &["st2 run short.welcome"]);
+    assert!(!root.join("short/actions/workflows").exists());
+    expect(root, "validate --strict short", 0, &["The pack short is valid"]);
+    expect(root, "test short -x", 0, &["3 passed, 0 failed"]);
     expect(root, "new core", 1, &["choose another name"]);
     Ok(())
 }
