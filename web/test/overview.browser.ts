@@ -75,7 +75,7 @@ it("writes the demo's alert rule in the form, and shows its webhook's deliveries
   await page.getByLabel("Name", { exact: true }).fill("disk_full");
   await page.getByRole("combobox", { name: "Pack" }).selectOption("demo");
   await page.getByLabel("Description").fill(demo.description);
-  await region("When").getByLabel(/^url/).fill("demo/alerts");
+  await region("When").getByLabel(/^URL/).fill("demo/alerts");
   // A draft survives a reload before it has an action.
   await page.reload();
   await page.getByText("Flow control").click();
