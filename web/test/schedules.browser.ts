@@ -51,7 +51,9 @@ it("puts a failing job first, and runs, mutes and edits jobs", async () => {
   await page.getByRole("button", { name: "Unmute" }).click();
   await page.getByRole("link", { name: "Show all" }).click();
   await backup.getByRole("link", { name: "Edit" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Save schedule" }).waitFor();
+  // The form has clock times, and saving an interval as one would move its runs.
+  await page.getByRole("dialog").getByRole("link", { name: "Open the rule editor" }).click();
+  await page.waitForURL(/\/rules\/jobs\.backup/);
   expect(faults).toEqual([]);
   await context.close();
 });
