@@ -1,6 +1,7 @@
 //! CPU time of executions under load, and its comparison between builds.
 
-use std::path::{Path, PathBuf};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
@@ -16,6 +17,29 @@ const CLIENTS: usize = 16;
 /// Long, because counting executions costs CPU time too.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
+/// The workloads on which builds are compared, with their sizes for a single node.
+pub const WORKLOADS: [Workload; 5] = [
+    Workload::new("core.noop", 4_000),
+    Workload { action: "core.local", parameters: &[("cmd", "true")], count: 2_000 },
+    Workload::new("flows.one", 1_200),
+    Workload::new("flows.ten", 400),
+    Workload::new("flows.commands", 200),
+];
+
+#[derive(Clone, Copy)]
+pub struct Workload {
+    pub action: &'static str,
+    pub parameters: &'static [(&'static str, &'static str)],
+    /// Approximate number of executions in a turn.
+    pub count: usize,
+}
+
+impl Workload {
+    pub const fn new(action: &'static str, count: usize) -> Self {
+        Self { action, parameters: &[], count }
+    }
+}
+
 /// The cost of one execution of an action, with its tasks.
 pub struct Cost {
     action: &'static str,
@@ -24,20 +48,15 @@ pub struct Cost {
 }
 
 impl Cost {
-    /// Runs an action about `count` times after a warm-up. `cpu_millis` returns the CPU time that was used so far.
-    pub async fn measure(
-        nodes: &[Api],
-        action: &'static str,
-        count: usize,
-        cpu_millis: impl Fn() -> Result<f64>,
-    ) -> Result<Self> {
-        let each = (count * number("SQUALL_BENCH_PERCENT", 100) / 100 / CLIENTS).max(1);
-        run(nodes, action, 1).await?;
+    /// Runs a workload after a warm-up. `cpu_millis` returns the CPU time that was used so far.
+    pub async fn measure(nodes: &[Api], workload: Workload, cpu_millis: impl Fn() -> Result<f64>) -> Result<Self> {
+        let each = (workload.count * number("SQUALL_BENCH_PERCENT", 100) / 100 / CLIENTS).max(1);
+        run(nodes, workload, 1).await?;
         let (begin, before) = (Instant::now(), cpu_millis()?);
-        run(nodes, action, each).await?;
+        run(nodes, workload, each).await?;
         let count = (each * CLIENTS) as f64;
         Ok(Self {
-            action,
+            action: workload.action,
             per_second: count / begin.elapsed().as_secs_f64(),
             cpu_millis: (cpu_millis()? - before) / count,
         })
@@ -45,9 +64,10 @@ impl Cost {
 }
 
 /// Has all clients request an action `each` times, and waits until all executions have succeeded.
-async fn run(nodes: &[Api], action: &str, each: usize) -> Result<()> {
+async fn run(nodes: &[Api], workload: Workload, each: usize) -> Result<()> {
+    let (action, parameters) = (workload.action, BTreeMap::from_iter(workload.parameters.iter().copied()));
     let before = succeeded(&mut Client::connect(&nodes[0]).await?, action).await?;
-    let request = Bytes::from(json!({ "action": action }).to_string());
+    let request = Bytes::from(json!({ "action": action, "parameters": parameters }).to_string());
     let requests = concurrently(nodes, CLIENTS, |_, mut client| {
         let request = request.clone();
         async move {
@@ -62,12 +82,12 @@ async fn run(nodes: &[Api], action: &str, each: usize) -> Result<()> {
 }
 
 /// Measures builds in turns, so that a change in the machine's speed affects all of them. Prints the medians, and how each
-/// build compares with the first.
-pub async fn compare(bin_dirs: &[PathBuf], measure: impl AsyncFn(&Path) -> Result<Cost>) -> Result<()> {
+/// build compares with the first. `measure` gets the index of a build.
+pub async fn compare(bin_dirs: &[PathBuf], measure: impl AsyncFn(usize) -> Result<Cost>) -> Result<()> {
     let mut builds = Vec::from_iter(bin_dirs.iter().map(|bin_dir| (bin_dir, Vec::new())));
-    for _ in 0..number("SQUALL_BENCH_ROUNDS", 3).max(1) {
-        for (bin_dir, rounds) in &mut builds {
-            rounds.push(measure(bin_dir).await?);
+    for _ in 0..number("SQUALL_BENCH_ROUNDS", 9).max(1) {
+        for (build, (_, rounds)) in builds.iter_mut().enumerate() {
+            rounds.push(measure(build).await?);
         }
     }
     for (place, (bin_dir, rounds)) in builds.iter().enumerate() {

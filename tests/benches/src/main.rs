@@ -26,7 +26,7 @@ use crate::limits::Limits;
 #[derive(Debug, Parser)]
 struct Arguments {
     /// Directory of `squall` and `st2`; by default that of this program. Repeat it to compare builds in `workflow-cost`,
-    /// whose length `SQUALL_BENCH_ROUNDS` (3) and `SQUALL_BENCH_PERCENT` (100) set.
+    /// whose length `SQUALL_BENCH_ROUNDS` (9) and `SQUALL_BENCH_PERCENT` (100) set.
     #[arg(long)]
     bin_dir: Vec<PathBuf>,
     /// Where to create the data directories: on a real disk, not a tmpfs.

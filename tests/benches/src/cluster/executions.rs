@@ -1,6 +1,6 @@
 //! Executions in a cluster: latency, rate, and the rate with a long queue.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::scale::counters::total_cpu_millis;
 use super::{admins, lab, number};
 use crate::client::Client;
-use crate::cost::Cost;
+use crate::cost::{Cost, WORKLOADS, Workload, compare};
 use crate::load::{one, request_for, succeeded, throughput, wait_for};
 use crate::stats::Samples;
 
@@ -51,10 +51,23 @@ async fn lab_with_flows(bin_dir: &Path) -> Result<(tempfile::TempDir, TestCluste
     Ok((packs, lab))
 }
 
-/// Measures the CPU time that the nodes and their servers need for a workflow of ten tasks.
-pub async fn workflow_cost(bin_dir: &Path) -> Result<Cost> {
-    let (_packs, lab) = lab_with_flows(bin_dir).await?;
-    Cost::measure(&admins(&lab).await, "flows.ten", 320, || total_cpu_millis(&lab)).await
+/// Measures the CPU time that the nodes, their actions and their servers need. Each build has a cluster of its own.
+pub async fn workflow_cost(bin_dirs: &[PathBuf]) -> Result<()> {
+    let mut clusters = Vec::new();
+    for bin_dir in bin_dirs {
+        let (packs, lab) = lab_with_flows(bin_dir).await?;
+        clusters.push((admins(&lab).await, lab, packs));
+    }
+    for workload in WORKLOADS {
+        // A cluster on one machine takes several times as long as a single node.
+        let workload = Workload { count: workload.count / 4, ..workload };
+        let turn = async |build: usize| {
+            let (nodes, lab, _) = &clusters[build];
+            Cost::measure(nodes, workload, || total_cpu_millis(lab)).await
+        };
+        compare(bin_dirs, turn).await?;
+    }
+    Ok(())
 }
 
 /// Measures many concurrent workflows of ten tasks.

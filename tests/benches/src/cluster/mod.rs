@@ -46,7 +46,7 @@ pub async fn run(bin_dirs: &[PathBuf], names: &[String]) -> Result<()> {
                 crate::measure::fairness::run(&admins(&lab).await, &packs).await?;
             }
             "workflows" => executions::workflows(bin_dir).await?,
-            "workflow-cost" => crate::cost::compare(bin_dirs, executions::workflow_cost).await?,
+            "workflow-cost" => executions::workflow_cost(bin_dirs).await?,
             "purge" => {
                 let packs = tempfile::tempdir()?;
                 crate::packs::write_flows(packs.path())?;

@@ -5,7 +5,7 @@ use e2e::repo;
 use serde_json::{Value, json};
 
 use super::Bench;
-use crate::cost::{Cost, spread};
+use crate::cost::{Cost, Workload, spread};
 use crate::load::number;
 
 const SCRIPT: &str = "#!/bin/bash\necho done\n";
@@ -30,7 +30,9 @@ pub async fn run(bench: &Bench) -> Result<()> {
     let (server, mut client) = bench.start().await?;
     super::register(&mut client, "five").await?;
     let cost = |action| {
-        Cost::measure(std::slice::from_ref(&client.access), action, RUNS, || Ok(server.cpu_time().as_secs_f64() * 1e3))
+        Cost::measure(std::slice::from_ref(&client.access), Workload::new(action, RUNS), || {
+            Ok(server.cpu_time().as_secs_f64() * 1e3)
+        })
     };
     let mut ratios = Vec::new();
     for _ in 0..number("SQUALL_BENCH_ROUNDS", 3).max(1) {

@@ -1,26 +1,26 @@
 //! CPU time of actions and workflows on a busy node, without that of the actions' processes.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::Result;
 
 use super::Bench;
-use crate::cost::{Cost, compare};
-
-/// Each action, and how often it runs in a turn.
-const ACTIONS: [(&str, usize); 4] =
-    [("core.noop", 8_000), ("flows.one", 2_400), ("flows.ten", 800), ("flows.commands", 400)];
+use crate::cost::{Cost, WORKLOADS, compare};
 
 pub async fn run(bench: &Bench, bin_dirs: &[PathBuf]) -> Result<()> {
-    for (action, count) in ACTIONS {
-        let turn = async |bin_dir: &Path| {
+    for workload in WORKLOADS {
+        let mut nodes = Vec::new();
+        for bin_dir in bin_dirs {
             let data = tempfile::tempdir_in(bench.data.path())?;
-            let bench = Bench { bin_dir: bin_dir.to_owned(), data, limits: bench.limits };
+            let bench = Bench { bin_dir: bin_dir.clone(), data, limits: bench.limits };
             crate::packs::write_flows(&bench.packs())?;
             let (server, mut client) = bench.start().await?;
             super::register(&mut client, "flows").await?;
-            let cpu_millis = || Ok(server.cpu_time().as_secs_f64() * 1e3);
-            Cost::measure(std::slice::from_ref(&client.access), action, count, cpu_millis).await
+            nodes.push((server, [client.access.clone()], bench.data));
+        }
+        let turn = async |build: usize| {
+            let (server, access, _) = &nodes[build];
+            Cost::measure(access, workload, || Ok(server.cpu_time().as_secs_f64() * 1e3)).await
         };
         compare(bin_dirs, turn).await?;
     }
