@@ -324,25 +324,36 @@ fn occurrences<'a>(pattern: &'a str, text: &'a str) -> impl Iterator<Item = Rang
         let around = at.checked_sub(1).and_then(|before| text.as_bytes().get(before..=at));
         around.is_some_and(|pair| pair.iter().all(u8::is_ascii_digit) || pair.iter().all(u8::is_ascii_alphabetic))
     };
-    let all = text.match_indices(pattern).map(|(start, found)| start..start + found.len());
+    // Preparing a search takes time, and most names and values of a result are shorter than its action's token.
+    let matches = (pattern.len() <= text.len()).then(|| text.match_indices(pattern));
+    let all = matches.into_iter().flatten().map(|(start, found)| start..start + found.len());
     all.filter(move |found| found.len() >= MIN_SECRET_BYTES || !(is_inside(found.start) || is_inside(found.end)))
 }
 
 /// Returns the forms in which programs print a secret.
 fn forms(text: &str) -> impl Iterator<Item = String> {
-    let quoted = [Value::from(text).to_string(), pycompat::json::dumps(&text.into()), pycompat::str_repr(text)];
-    let [json, python, repr] = quoted.map(|quoted| quoted[1..quoted.len() - 1].to_owned());
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
-    let url = text.bytes().map(|byte| if is_plain(byte) { char::from(byte).into() } else { format!("%{byte:02X}") });
     // What follows the text, such as a line end, changes how its last one or two bytes are encoded.
     // Too little of a short secret would be left without them.
     let end = if text.len() < MIN_SECRET_BYTES { text.len() } else { text.len() - text.len() % 3 };
     let groups = &text.as_bytes()[..end];
+    let escaped = (!text.bytes().all(is_never_escaped)).then(|| escaped_forms(text));
+    [text.to_owned(), STANDARD_NO_PAD.encode(groups), URL_SAFE_NO_PAD.encode(groups)]
+        .into_iter()
+        .chain(escaped.into_iter().flatten())
+}
+
+fn is_never_escaped(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || b"-._~".contains(&byte)
+}
+
+fn escaped_forms(text: &str) -> impl Iterator<Item = String> {
+    let quoted = [Value::from(text).to_string(), pycompat::json::dumps(&text.into()), pycompat::str_repr(text)];
+    let [json, python, repr] = quoted.map(|quoted| quoted[1..quoted.len() - 1].to_owned());
+    let url =
+        text.bytes().map(|byte| if is_never_escaped(byte) { char::from(byte).into() } else { format!("%{byte:02X}") });
     // Inside the single quotes of shells, YAML and SQL.
     let apostrophes = [r#"'"'"'"#, r"'\''", "''"].into_iter().filter(move |_| text.contains('\''));
-    [text.to_owned(), json, python, repr, url.collect(), STANDARD_NO_PAD.encode(groups), URL_SAFE_NO_PAD.encode(groups)]
-        .into_iter()
-        .chain(apostrophes.map(move |escaped| text.replace('\'', escaped)))
+    [json, python, repr, url.collect()].into_iter().chain(apostrophes.map(move |escaped| text.replace('\'', escaped)))
 }
 
 #[cfg(test)]
@@ -371,6 +382,12 @@ mod tests {
         });
         assert_eq!(masker.mask(value), expected);
         assert_eq!(Masker::hiding_all().mask(json!({"a": 1})), MASK);
+    }
+
+    #[test]
+    fn no_form_changes_the_characters_that_are_never_escaped() {
+        let text = String::from_iter((0..=u8::MAX).filter(|byte| is_never_escaped(*byte)).map(char::from));
+        assert_eq!(BTreeSet::from_iter(escaped_forms(&text)), BTreeSet::from([text.clone()]));
     }
 
     #[test]
