@@ -13,14 +13,19 @@ const FIRST: u16 = 12_000;
 const LAST: u16 = 31_999;
 /// Each reservation takes a file descriptor, so a long run keeps only its latest ones.
 const MAX_RESERVATIONS: usize = 128;
+const MAX_ATTEMPTS: usize = 10_000;
 
 static TAKEN: Mutex<Vec<u16>> = Mutex::new(Vec::new());
 static RESERVATIONS: Mutex<VecDeque<UnixDatagram>> = Mutex::new(VecDeque::new());
 
 /// Returns a port on which nothing listens, and that no other test has reserved. This process doesn't return it again.
+///
+/// # Panics
+///
+/// If it finds none, because no test can go on without its port.
 pub fn free_port() -> u16 {
     let mut taken = TAKEN.lock().unwrap_or_else(PoisonError::into_inner);
-    loop {
+    for _ in 0..MAX_ATTEMPTS {
         // Every `RandomState` has new random keys.
         let random = RandomState::new().build_hasher().finish();
         let port = FIRST + (random % u64::from(LAST - FIRST)) as u16;
@@ -29,6 +34,7 @@ pub fn free_port() -> u16 {
             return port;
         }
     }
+    panic!("no port from {FIRST} to {LAST} is free, or this process can't open more sockets");
 }
 
 pub fn free_ports<const N: usize>() -> [u16; N] {

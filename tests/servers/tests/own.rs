@@ -1,11 +1,30 @@
 //! The servers start, stop, return at the same address, and leave nothing behind.
 
 use std::net::TcpStream;
+use std::process::Command;
 
-use servers::{Mongo, Postgres, Rabbit, Redis, ReplicaSet, ZooKeeper, shared};
+use servers::{Mongo, Postgres, Rabbit, Redis, ReplicaSet, ZooKeeper, free_ports, shared};
 
 fn can_start(variable: &str) -> bool {
     shared::address(variable).is_some()
+}
+
+/// The test starts itself as the other process. Without reservations, about 16 of that one's ports would be this one's.
+#[test]
+fn another_process_does_not_choose_a_reserved_port() {
+    const RESERVED: &str = "RESERVED_PORTS";
+    if let Ok(reserved) = std::env::var(RESERVED) {
+        let reserved: Vec<u16> = serde_json::from_str(&reserved).unwrap();
+        assert_eq!(free_ports::<5000>().iter().find(|port| reserved.contains(port)), None);
+        return;
+    }
+    let other = Command::new(std::env::current_exe().unwrap())
+        .args(["--exact", "another_process_does_not_choose_a_reserved_port"])
+        .env(RESERVED, format!("{:?}", free_ports::<64>()))
+        .output()
+        .unwrap();
+    let report = String::from_utf8_lossy(&other.stdout);
+    assert!(report.contains("ok. 1 passed"), "{report}");
 }
 
 #[test]
