@@ -15,6 +15,8 @@ use nix::unistd::Pid;
 
 const STEP: Duration = Duration::from_millis(20);
 const STOP: Duration = Duration::from_secs(20);
+/// Lines of the log in the error of a failed start. The log is removed with the server, and a stack trace may follow the cause.
+const REPORTED_LINES: usize = 60;
 /// File beside `pid` with the time at which the process started.
 const START_TIME_FILE: &str = "start-time";
 
@@ -100,8 +102,9 @@ impl Process {
         if let Some(status) = ended {
             self.child = None;
             let text = fs::read_to_string(log).unwrap_or_default();
-            let last: Vec<&str> = text.lines().rev().take(5).collect();
-            bail!("{name} ended ({status}): {}", last.join(" / "));
+            let lines: Vec<&str> = text.lines().collect();
+            let last = &lines[lines.len().saturating_sub(REPORTED_LINES)..];
+            bail!("{name} ended ({status}). The end of its log:\n{}", last.join("\n"));
         }
         Ok(())
     }
