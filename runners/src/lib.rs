@@ -15,6 +15,7 @@ pub mod host;
 mod host_history;
 pub mod http_request;
 pub mod inquirer;
+mod line_stream;
 pub mod live_output;
 pub mod local_shell;
 pub mod mistral_api;

@@ -1,5 +1,6 @@
 //! Live output of a running action. A task sends it to the store and the stream in batches. The action waits only if
-//! much of its output has not been stored yet.
+//! much of its output has not been stored yet. Output is stored in whole lines, because clients print stdout, stderr and
+//! the output of parallel tasks as one text.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -7,16 +8,20 @@ use std::time::Duration;
 
 use domain::Services;
 use domain::executions::{self, OutputPosition};
-use domain::secrets::masking::{MaskedStream, Masker, SecretTexts};
-use encoding_rs::{Decoder, UTF_8};
+use domain::secrets::masking::{Masker, SecretTexts};
 use model::{Execution, OutputType, Versioned};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
+
+use crate::line_stream::LineStream;
 
 /// Delay before output is stored, to collect more of it.
 const FLUSH_DELAY: Duration = Duration::from_millis(100);
+
+/// Time after which a line is stored without its end, so that prompts and progress are shown.
+const MAX_LINE_WAIT: Duration = Duration::from_secs(1);
 
 /// Size from which a piece takes no more output, and from which output is stored without delay.
 const PIECE_BYTES: usize = 32 * 1024;
@@ -24,8 +29,8 @@ const PIECE_BYTES: usize = 32 * 1024;
 /// Unstored bytes at which an action's output is no longer read.
 const MAX_PENDING_BYTES: u64 = 512 * 1024;
 
-/// Maximum number of pieces that are stored together.
-const MAX_BATCH_PIECES: usize = 64;
+/// Maximum number of chunks that are stored together.
+const MAX_BATCH_CHUNKS: usize = 64;
 
 /// Maximum bytes of one execution that are streamed. Of further output, only the end is.
 pub const STREAM_LIMIT: u64 = 8 * 1024 * 1024;
@@ -79,8 +84,8 @@ impl LiveOutput {
                 services,
                 execution,
                 secrets: secrets.clone(),
-                stdout: TextStream::new(),
-                stderr: TextStream::new(),
+                stdout: LineStream::new(),
+                stderr: LineStream::new(),
                 position: OutputPosition::default(),
             };
             live.waiting = Mutex::new(Some(Box::new((writer, woken, progress))));
@@ -184,25 +189,9 @@ struct OutputWriter {
     services: Arc<Services>,
     execution: Arc<Versioned<Execution>>,
     secrets: Arc<Mutex<SecretTexts>>,
-    stdout: TextStream,
-    stderr: TextStream,
+    stdout: LineStream,
+    stderr: LineStream,
     position: OutputPosition,
-}
-
-/// Decodes and masks output that arrives in pieces.
-pub(crate) struct TextStream {
-    decoder: Decoder,
-    masked: MaskedStream,
-}
-
-impl TextStream {
-    pub(crate) fn new() -> Self {
-        Self { decoder: UTF_8.new_decoder_without_bom_handling(), masked: MaskedStream::default() }
-    }
-
-    pub(crate) fn text(&mut self, bytes: &[u8], masker: &Masker, is_last: bool) -> String {
-        self.masked.push(masker, &decode(&mut self.decoder, bytes, is_last), is_last)
-    }
 }
 
 impl OutputWriter {
@@ -210,31 +199,60 @@ impl OutputWriter {
     async fn run(mut self, pending: Arc<Mutex<Pending>>, mut woken: mpsc::Receiver<()>, progress: watch::Sender<u64>) {
         let mut is_over = false;
         while !is_over {
-            is_over = woken.recv().await.is_none()
+            is_over = self.wait(&mut woken).await
                 || timeout(FLUSH_DELAY, collect(&pending, &mut woken)).await.unwrap_or_default();
             let (pieces, stored) = pending.lock().take();
-            for batch in pieces.chunks(MAX_BATCH_PIECES) {
-                self.store(batch, false).await;
-            }
+            let chunks = self.chunks(pieces, is_over);
+            self.store(chunks).await;
             progress.send_replace(stored);
         }
-        self.store(&[(OutputType::Stdout, Vec::new()), (OutputType::Stderr, Vec::new())], true).await;
     }
 
-    /// Stores pieces as text, with secrets masked. What may be the beginning of a character or secret at the end of one
-    /// is kept for the next of the same stream, unless they are the last ones.
-    async fn store(&mut self, pieces: &[(OutputType, Vec<u8>)], are_last: bool) {
-        let masker = Masker::new(&self.secrets.lock());
-        let text = |(kind, bytes): &(OutputType, Vec<u8>)| {
-            let stream = if *kind == OutputType::Stderr { &mut self.stderr } else { &mut self.stdout };
-            (*kind, stream.text(bytes, &masker, are_last))
-        };
-        let chunks: Vec<_> = pieces.iter().map(text).filter(|(_, text)| !text.is_empty()).collect();
-        let position = &mut self.position;
-        if let Err(error) = executions::append_output(&self.services, &self.execution, position, chunks).await {
-            tracing::warn!(execution = %self.execution.id, %error, "a piece of live output was not stored");
+    /// Waits for output, or until a line has waited long enough for its end. Returns `true` if `woken` is closed.
+    async fn wait(&self, woken: &mut mpsc::Receiver<()>) -> bool {
+        match [&self.stdout, &self.stderr].into_iter().filter_map(line_deadline).min() {
+            Some(deadline) => timeout_at(deadline, woken.recv()).await == Ok(None),
+            None => woken.recv().await.is_none(),
         }
     }
+
+    /// Returns the text that is ready with these pieces, with secrets masked; all that is left if they are the last ones.
+    fn chunks(&mut self, pieces: Vec<(OutputType, Vec<u8>)>, are_last: bool) -> Vec<(OutputType, String)> {
+        let masker = Masker::new(&self.secrets.lock());
+        let mut chunks: Vec<(OutputType, String)> = Vec::new();
+        let mut add = |kind, text: String| match chunks.last_mut() {
+            _ if text.is_empty() => {}
+            Some((last, chunk)) if *last == kind && chunk.len() + text.len() <= PIECE_BYTES => chunk.push_str(&text),
+            _ => chunks.push((kind, text)),
+        };
+        for (kind, bytes) in pieces {
+            let stream = if kind == OutputType::Stderr { &mut self.stderr } else { &mut self.stdout };
+            add(kind, stream.push(&bytes, &masker, false));
+        }
+        for (kind, stream) in [(OutputType::Stdout, &mut self.stdout), (OutputType::Stderr, &mut self.stderr)] {
+            if are_last {
+                add(kind, stream.push(&[], &masker, true));
+            } else if line_deadline(stream).is_some_and(|deadline| deadline <= Instant::now()) {
+                add(kind, stream.take_unfinished());
+            }
+        }
+        chunks
+    }
+
+    async fn store(&mut self, mut chunks: Vec<(OutputType, String)>) {
+        while !chunks.is_empty() {
+            let batch = chunks.drain(..chunks.len().min(MAX_BATCH_CHUNKS)).collect();
+            let position = &mut self.position;
+            if let Err(error) = executions::append_output(&self.services, &self.execution, position, batch).await {
+                tracing::warn!(execution = %self.execution.id, %error, "a piece of live output was not stored");
+            }
+        }
+    }
+}
+
+/// Returns the time at which the unfinished line of a stream is stored without its end.
+fn line_deadline(stream: &LineStream) -> Option<Instant> {
+    stream.held_since().map(|since| since + MAX_LINE_WAIT)
 }
 
 /// Waits until output is due. Returns `true` if `woken` is closed before.
@@ -245,12 +263,6 @@ async fn collect(pending: &Mutex<Pending>, woken: &mut mpsc::Receiver<()>) -> bo
         }
     }
     false
-}
-
-fn decode(decoder: &mut Decoder, bytes: &[u8], is_last: bool) -> String {
-    let mut text = String::with_capacity(decoder.max_utf8_buffer_length(bytes.len()).unwrap_or_default());
-    let _ = decoder.decode_to_string(bytes, &mut text, is_last);
-    text
 }
 
 #[cfg(test)]
@@ -275,20 +287,5 @@ mod tests {
         assert!(live.room().now_or_never().is_none());
         drop(progress);
         assert!(live.room().now_or_never().is_some(), "nothing waits for a task that has ended");
-    }
-
-    #[test]
-    fn characters_are_not_cut() {
-        let decoded = |pieces: &[&[u8]]| -> Vec<String> {
-            let mut decoder = UTF_8.new_decoder_without_bom_handling();
-            let mut texts: Vec<String> = pieces.iter().map(|piece| decode(&mut decoder, piece, false)).collect();
-            texts.push(decode(&mut decoder, b"", true));
-            texts
-        };
-        assert_eq!(decoded(&["aé".as_bytes()]), ["aé", ""]);
-        assert_eq!(decoded(&[b"a\xc3", b"\xa9b"]), ["a", "éb", ""]);
-        assert_eq!(decoded(&[b"a\xf0", b"\x9f\x98", b"\x80"]), ["a", "", "😀", ""]);
-        assert_eq!(decoded(&[b"a\xe2\x98"]), ["a", "\u{fffd}"]);
-        assert_eq!(decoded(&[b"\x80\x80"]), ["\u{fffd}\u{fffd}", ""]);
     }
 }

@@ -11,6 +11,7 @@ mod direct_starts;
 mod golden;
 mod http;
 mod late_results;
+mod live_output;
 mod old_kernels;
 mod outside_system;
 mod own_runner;

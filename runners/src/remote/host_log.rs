@@ -4,10 +4,8 @@ use domain::secrets::masking::Masker;
 use futures::FutureExt;
 use model::OutputType;
 
-use crate::live_output::{LiveOutput, TextStream};
-
-/// Length at which a line is passed on without waiting for its end.
-const MAX_LINE_BYTES: usize = 16 * 1024;
+use crate::line_stream::LineStream;
+use crate::live_output::LiveOutput;
 
 /// Passes on the output of a single host as it is, and that of one among several in whole lines with its name.
 pub struct HostLog<'a> {
@@ -19,14 +17,13 @@ struct LabeledLines<'a> {
     host: &'a str,
     /// Masks before lines are labeled and mixed, which would make a secret of several lines unrecognizable.
     masker: Masker,
-    /// The streams, each with its unfinished line.
-    stdout: (TextStream, String),
-    stderr: (TextStream, String),
+    stdout: LineStream,
+    stderr: LineStream,
 }
 
 impl<'a> HostLog<'a> {
     pub fn new(live: &'a LiveOutput, label: Option<&'a str>) -> Self {
-        let stream = || (TextStream::new(), String::new());
+        let stream = LineStream::new;
         let lines = |host| Box::new(LabeledLines { host, masker: live.masker(), stdout: stream(), stderr: stream() });
         Self { live, labeled: label.map(lines) }
     }
@@ -59,13 +56,8 @@ impl<'a> HostLog<'a> {
 impl LabeledLines<'_> {
     /// Returns the lines that these bytes complete.
     fn complete(&mut self, kind: OutputType, bytes: &[u8], is_last: bool) -> String {
-        let (stream, pending) = if kind == OutputType::Stderr { &mut self.stderr } else { &mut self.stdout };
-        pending.push_str(&stream.text(bytes, &self.masker, is_last));
-        let mut end = pending.rfind('\n').map_or(0, |at| at + 1);
-        if is_last || pending.len() - end > MAX_LINE_BYTES {
-            end = pending.len();
-        }
-        let ready: String = pending.drain(..end).collect();
+        let stream = if kind == OutputType::Stderr { &mut self.stderr } else { &mut self.stdout };
+        let ready = stream.push(bytes, &self.masker, is_last);
         ready.lines().flat_map(|line| ["[", self.host, "] ", line, "\n"]).collect()
     }
 }
