@@ -167,9 +167,7 @@ impl ToolCall for ReadOutput {
             OutputLinesQuery { limit: Some(PAGE_LINES), before, q: self.contains, ..OutputLinesQuery::default() };
         query.output.below = true;
         let lines = session.client.document(GetExecutionOutputLines { id: self.id.to_string() }.query(&query)).await?;
-        let chunks = lines["chunks"].as_array().into_iter().flatten().map(|chunk| value::text(chunk, "data"));
-        // Each match of a search is one line, without its end.
-        let text = Vec::from_iter(chunks).join(if query.q.is_some() { "\n" } else { "" });
+        let text = join_chunks(lines["chunks"].as_array().map_or(&[], Vec::as_slice), query.q.is_some());
         let end = text.floor_char_boundary(text.len().saturating_sub(read));
         let start = text.ceil_char_boundary(end.saturating_sub(MAX_TEXT_BYTES));
         let earlier = match start {
@@ -177,5 +175,38 @@ impl ToolCall for ReadOutput {
             _ => Some(format!("{}:{page}", text.len() - start)),
         };
         Ok(json!({"output": &text[start..end], "earlier": earlier}))
+    }
+}
+
+/// Returns the text of chunks. No line is continued by another task or stream, or by the next match of a search.
+fn join_chunks(chunks: &[Value], are_matches: bool) -> String {
+    let (mut text, mut last_source) = (String::new(), None);
+    for chunk in chunks {
+        let source = Some((&chunk["execution"], &chunk["output_type"]));
+        if (are_matches || source != last_source) && !text.is_empty() && !text.ends_with('\n') {
+            text.push('\n');
+        }
+        text.push_str(value::text(chunk, "data"));
+        last_source = source;
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn line_without_an_end_is_continued_only_by_its_own_stream() {
+        let chunk = |execution, stream, data| json!({"execution": execution, "output_type": stream, "data": data});
+        let chunks = [
+            chunk("count", "stdout", "4"),
+            chunk("count", "stdout", "2"),
+            chunk("copy", "stdout", "7 files\n8"),
+            chunk("copy", "stderr", "failed\n"),
+            chunk("clean", "stdout", "done"),
+        ];
+        assert_eq!(join_chunks(&chunks, false), "42\n7 files\n8\nfailed\ndone");
+        assert_eq!(join_chunks(&chunks[..2], true), "4\n2");
     }
 }
