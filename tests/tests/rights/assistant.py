@@ -41,16 +41,24 @@ async def result_of(call, run):
     return run["result"]
 
 
+async def output_of(call, run, **search):
+    pieces = [await call("read_output", id=run["id"], **search)]
+    while pieces[0]["earlier"]:
+        pieces.insert(0, await call("read_output", id=run["id"], earlier=pieces[0]["earlier"], **search))
+    return [piece["output"] for piece in pieces]
+
+
 async def investigate(call):
     [failed] = (await call("list_executions", status="failed", host="box", since="12h"))["executions"]
     assert "No space left" in json.dumps((await call("explain_execution", id=failed["id"]))["failure"])
-    pieces = [await call("read_output", id=failed["id"])]
-    while pieces[0]["earlier"]:
-        pieces.insert(0, await call("read_output", id=failed["id"], earlier=pieces[0]["earlier"]))
-    assert all(len(piece["output"]) <= 16_000 for piece in pieces)
-    words = "".join(piece["output"] for piece in pieces).split()
-    assert [int(word) for word in words if word.isdigit()] == list(range(1, 20_001))
-    assert (await call("read_output", id=failed["id"], contains="9999"))["output"].split() == ["9999", "19999"]
+    pieces = await output_of(call, failed)
+    assert all(len(piece) <= 16_000 for piece in pieces)
+    lines = "".join(pieces).splitlines()
+    odd = [line for line in lines if not line.isdigit()]
+    assert odd == ["No space left on device"], odd
+    assert [int(line) for line in lines if line.isdigit()] == list(range(1, 20_001))
+    # A search that takes long returns what it has found so far.
+    assert "\n".join(await output_of(call, failed, contains="9999")).split() == ["9999", "19999"]
     await call("list_executions", since="last night", fails_with="such as 12h")
     await call("explain_execution", execution="1", fails_with="Invalid arguments")
     await call("run_action", action="ops.backup", fails_with="--allow")
