@@ -1,10 +1,9 @@
-//! The tools that list and explain executions, and read their output.
+//! The tools that list and explain executions.
 
 use std::time::Duration;
 
 use api::executions::{
-    ExecutionFilter, ExecutionListQuery, ExecutionQuery, GetExecution, GetExecutionFailure, GetExecutionOutputLines,
-    GetExecutionWait, OutputLinesQuery,
+    ExecutionFilter, ExecutionListQuery, ExecutionQuery, GetExecution, GetExecutionFailure, GetExecutionWait,
 };
 use api_client::IntoRequest;
 use model::{Clock, ConfigDuration, Id, Status, SystemClock};
@@ -20,8 +19,6 @@ use crate::output::value;
 const PAGE_SIZE: usize = 25;
 const MAX_WAIT_SECONDS: u64 = 30;
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
-/// Number of lines from which a page of output takes no more chunks.
-const PAGE_LINES: i64 = 200;
 
 /// Lists executions, latest first.
 #[derive(Deserialize, JsonSchema)]
@@ -140,73 +137,5 @@ impl ToolCall for ExplainExecution {
             }
             return Ok(answer);
         }
-    }
-}
-
-/// Reads the end of an execution's output, including that of its tasks. Each call returns at most 16 kB.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ReadOutput {
-    id: Id,
-    /// Only lines that contain this text.
-    contains: Option<String>,
-    /// The value of earlier from the previous call, to read what precedes its output.
-    earlier: Option<String>,
-}
-
-impl ToolCall for ReadOutput {
-    const NAME: &str = "read_output";
-
-    async fn answer(self, session: &Session<'_>) -> Result<Value> {
-        // A cursor has the number of bytes that were read from the end of a page, and the API's cursor of that page.
-        let cursor = self.earlier.as_deref().unwrap_or("0:").split_once(':');
-        let cursor = cursor.and_then(|(read, page)| Some((read.parse::<usize>().ok()?, page)));
-        let (read, page) = cursor.ok_or_else(|| Error::failed("earlier must be the value from a previous call."))?;
-        let before = Some(page.to_owned()).filter(|page| !page.is_empty());
-        let mut query =
-            OutputLinesQuery { limit: Some(PAGE_LINES), before, q: self.contains, ..OutputLinesQuery::default() };
-        query.output.below = true;
-        let lines = session.client.document(GetExecutionOutputLines { id: self.id.to_string() }.query(&query)).await?;
-        let text = join_chunks(lines["chunks"].as_array().map_or(&[], Vec::as_slice), query.q.is_some());
-        let end = text.floor_char_boundary(text.len().saturating_sub(read));
-        let start = text.ceil_char_boundary(end.saturating_sub(MAX_TEXT_BYTES));
-        let earlier = match start {
-            0 => lines["before"].as_str().map(|page| format!("0:{page}")),
-            _ => Some(format!("{}:{page}", text.len() - start)),
-        };
-        Ok(json!({"output": &text[start..end], "earlier": earlier}))
-    }
-}
-
-/// Returns the text of chunks. No line is continued by another task or stream, or by the next match of a search.
-fn join_chunks(chunks: &[Value], are_matches: bool) -> String {
-    let (mut text, mut last_source) = (String::new(), None);
-    for chunk in chunks {
-        let source = Some((&chunk["execution"], &chunk["output_type"]));
-        if (are_matches || source != last_source) && !text.is_empty() && !text.ends_with('\n') {
-            text.push('\n');
-        }
-        text.push_str(value::text(chunk, "data"));
-        last_source = source;
-    }
-    text
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn line_without_an_end_is_continued_only_by_its_own_stream() {
-        let chunk = |execution, stream, data| json!({"execution": execution, "output_type": stream, "data": data});
-        let chunks = [
-            chunk("count", "stdout", "4"),
-            chunk("count", "stdout", "2"),
-            chunk("copy", "stdout", "7 files\n8"),
-            chunk("copy", "stderr", "failed\n"),
-            chunk("clean", "stdout", "done"),
-        ];
-        assert_eq!(join_chunks(&chunks, false), "42\n7 files\n8\nfailed\ndone");
-        assert_eq!(join_chunks(&chunks[..2], true), "4\n2");
     }
 }

@@ -4,6 +4,7 @@
 
 mod actions;
 mod executions;
+mod output;
 mod server;
 
 use std::os::fd::AsFd;
@@ -19,7 +20,8 @@ use serde_json::Value;
 use tokio::sync::mpsc;
 
 use self::actions::{DescribeAction, FindActions, RunAction};
-use self::executions::{ExplainExecution, ListExecutions, ReadOutput};
+use self::executions::{ExplainExecution, ListExecutions};
+use self::output::ReadOutput;
 use self::server::Server;
 use crate::args::option;
 use crate::client::Client;

@@ -6,6 +6,7 @@ import os
 import subprocess
 import sys
 from contextlib import asynccontextmanager
+from pathlib import Path
 
 from mcp import ClientSession, StdioServerParameters
 from mcp.client.stdio import stdio_client
@@ -41,8 +42,8 @@ async def result_of(call, run):
     return run["result"]
 
 
-async def output_of(call, run, **search):
-    pieces = [await call("read_output", id=run["id"], **search)]
+async def output_of(call, run, end=None, **search):
+    pieces = [end or await call("read_output", id=run["id"], **search)]
     while pieces[0]["earlier"]:
         pieces.insert(0, await call("read_output", id=run["id"], earlier=pieces[0]["earlier"], **search))
     return [piece["output"] for piece in pieces]
@@ -58,10 +59,26 @@ async def investigate(call):
     assert odd == ["No space left on device"], odd
     assert [int(line) for line in lines if line.isdigit()] == list(range(1, 20_001))
     # A search that takes long returns what it has found so far.
-    assert "\n".join(await output_of(call, failed, contains="9999")).split() == ["9999", "19999"]
+    assert "".join(await output_of(call, failed, contains="9999")).split() == ["9999", "19999"]
     await call("list_executions", since="last night", fails_with="such as 12h")
     await call("explain_execution", execution="1", fails_with="Invalid arguments")
     await call("run_action", action="ops.backup", fails_with="--allow")
+
+
+async def read_while_running(call):
+    gate = Path.home() / "gate"
+    subprocess.run([ST2, "run", "ops.count", f"gate={gate}", "--async"], env=environment(ADMIN_KEY), check=True)
+    [run] = (await call("list_executions", action="ops.count"))["executions"]
+    while not (end := await call("read_output", id=run["id"]))["output"].endswith("20000\n"):
+        await asyncio.sleep(0.1)
+    last_matches = await call("read_output", id=run["id"], contains="1")
+    gate.touch()
+    await result_of(call, await call("explain_execution", id=run["id"]))
+    expected = [str(number) for number in range(1, 20_001)]
+    assert "".join(await output_of(call, run, end)).split() == expected
+    matches = "".join(await output_of(call, run, last_matches, contains="1")).split()
+    assert matches == [line for line in expected if "1" in line]
+    await call("read_output", id=run["id"], earlier="yesterday", fails_with="previous call")
 
 
 async def fix(call):
@@ -82,6 +99,7 @@ async def main():
         await investigate(call)
         await fix(call)
     async with connect(environment(ADMIN_KEY), "--allow", "ops.greet") as call:
+        await read_while_running(call)
         for parameter, value in [("cmd", "id"), ("sudo", True)]:
             await call("run_action", action="ops.greet", parameters={parameter: value}, fails_with=parameter)
         greet = {"action": "ops.greet", "parameters": {"who": AWKWARD}}

@@ -25,6 +25,8 @@ async fn assistant_with_shares_finds_a_failure_and_has_its_fix_approved() -> Res
         "",
         json!({"cmd": {"default": "echo {{ who | shell_quote }}"}, "who": {"type": "string"}}),
     )?;
+    let cmd = fixed("seq 20000; until [ -e {{ gate | shell_quote }} ]; do sleep 0.1; done; seq 20001 60000");
+    site.action("count", "local-shell-cmd", "", json!({"cmd": cmd, "gate": {"type": "string"}}))?;
     let steps = json!([
         {"name": "ask", "approve": {"title": "Free space?", "allow_requester": false}},
         {"name": "free", "host": "box", "env": {"DIR": "{{ dir }}"}, "run": "echo \"freed $DIR\""},
