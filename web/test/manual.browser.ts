@@ -5,6 +5,7 @@ import { SECTIONS } from "../manual/sections.ts";
 import { helpPage } from "../src/frame/help.ts";
 import { launch, picture, signIn, visit } from "./browser.ts";
 import questions from "./questions.json" with { type: "json" };
+import everyday from "./questions-everyday.json" with { type: "json" };
 
 const MANUAL = `${inject("base")}/manual/`;
 
@@ -73,11 +74,12 @@ it.each([1440, 320])("opens a page's section and searches, at a width of %i", as
   await context.close();
 });
 
-it("has the answer to nine of ten questions among its first five results", async () => {
+/** Returns the questions for which none of the first five results has an address that matches the answer. */
+async function unansweredOf(answers: Record<string, string>): Promise<string[]> {
   const { context, page } = await visit(browser, `${MANUAL}index.html`);
   await page.getByRole("button", { name: "Toggle Searchbar" }).click();
   const unanswered = [];
-  for (const [question, answer] of Object.entries(questions)) {
+  for (const [question, answer] of Object.entries(answers)) {
     await page.getByRole("searchbox").fill(question);
     await page.keyboard.press("End");
     await page.locator("#mdbook-searchresults-header", { hasText: question }).waitFor();
@@ -86,6 +88,18 @@ it("has the answer to nine of ten questions among its first five results", async
       .evaluateAll(all => all.slice(0, 5).map(link => link.getAttribute("href")?.replace(/\?[^#]*/, "")));
     if (!links.some(link => link?.match(answer))) unanswered.push(question);
   }
-  expect(unanswered.length, unanswered.join("; ")).toBeLessThanOrEqual(Object.keys(questions).length / 10);
   await context.close();
+  return unanswered;
+}
+
+it("has the answer to nine of ten questions among its first five results", async () => {
+  const unanswered = await unansweredOf(questions);
+  expect(unanswered.length, unanswered.join("; ")).toBeLessThanOrEqual(Object.keys(questions).length / 10);
+});
+
+// The first four questions were reported as misses, and the others are model-written. All answers are model-labelled.
+// The ranking was tuned on these questions, so new ones are answered less often.
+it("has the answer to three of four questions in everyday words among its first five results", async () => {
+  const unanswered = await unansweredOf(everyday);
+  expect(unanswered.length, unanswered.join("; ")).toBeLessThanOrEqual(Object.keys(everyday).length / 4);
 });
