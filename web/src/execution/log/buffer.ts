@@ -13,12 +13,18 @@ export interface Line {
   style?: Style;
 }
 
-/** The lines of an output, in the order in which they end; those without an end come last. */
+/** A line without an end, and the number of lines that had ended when its last part came. */
+interface OpenLine {
+  line: Line;
+  place: number;
+}
+
+/** The lines of an output, in the order of their last parts. */
 export class LogBuffer {
   private chunks: Chunk[] = [];
   private ended: Line[] = [];
-  /** Lines without an end by their sources: output of others may come in between. */
-  private open = new Map<string, Line>();
+  /** By their sources, in the order of their places: output of others may come in between. */
+  private open = new Map<string, OpenLine>();
   private styles = new Map<string, Style>();
   private seen = new Set<string>();
 
@@ -26,7 +32,13 @@ export class LogBuffer {
   constructor(private isWhole = true) {}
 
   get lines(): Line[] {
-    return [...this.ended, ...this.open.values()];
+    const parts: Line[][] = [];
+    let from = 0;
+    for (const { line, place } of this.open.values()) {
+      parts.push(this.ended.slice(from, place), [line]);
+      from = place;
+    }
+    return ([] as Line[]).concat(...parts, this.ended.slice(from));
   }
 
   get length(): number {
@@ -47,9 +59,12 @@ export class LogBuffer {
     parts.forEach((part, index) => {
       const isEnded = index < parts.length - 1;
       if (part === "" && !isEnded) return;
-      const line = this.extend(source, chunk, part);
+      const line = this.open.get(source)?.line ?? this.begin(source, chunk);
+      this.open.delete(source);
+      line.text += part;
       line.number = chunk.line != null ? chunk.line + index : this.isWhole ? this.ended.length + 1 : null;
       if (isEnded) this.end(source, line);
+      else this.open.set(source, { line, place: this.ended.length });
     });
   }
 
@@ -65,23 +80,16 @@ export class LogBuffer {
     for (const chunk of chunks) this.add(chunk);
   }
 
-  private extend(source: string, chunk: Chunk, text: string): Line {
-    const open = this.open.get(source);
-    if (open) {
-      open.text += text;
-      return open;
-    }
-    const line: Line = { number: null, at: Date.parse(chunk.timestamp), stream: chunk.output_type, text };
+  private begin(source: string, chunk: Chunk): Line {
+    const line: Line = { number: null, at: Date.parse(chunk.timestamp), stream: chunk.output_type, text: "" };
     if (chunk.execution) line.execution = chunk.execution;
     if (chunk.task) line.task = chunk.task;
     const style = this.styles.get(source);
     if (style) line.style = style;
-    this.open.set(source, line);
     return line;
   }
 
   private end(source: string, line: Line): void {
-    this.open.delete(source);
     this.ended.push(line);
     line.text = overwritten(line.text);
     if (!line.style && !line.text.includes("\x1b")) return;

@@ -52,6 +52,12 @@ it("keeps the lines of merged tasks apart", () => {
   ]);
 });
 
+it("leaves a task's last line in its place if it has no end", () => {
+  const of = (task: string, data: string): Chunk => ({ ...chunk(data), execution: task, task });
+  const chunks = [of("a", "1\n2"), of("b", "3"), of("c", "4\n"), of("b", "5"), of("c", "6\n")];
+  expect(linesOf(...chunks)).toEqual(["1", "2", "4", "35", "6"]);
+});
+
 it("takes each chunk once", () => {
   const once = chunk("a\n");
   expect(linesOf(once, once)).toEqual(["a"]);
