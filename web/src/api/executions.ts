@@ -218,6 +218,11 @@ export function getExecution(id: string, signal?: AbortSignal): Promise<RawExecu
   });
 }
 
+export async function getHosts(id: string, signal?: AbortSignal): Promise<string[]> {
+  const query = { include_attributes: ["hosts" as const] };
+  return (await request("GET /api/v1/executions/{id}", { path: { id }, query, signal })).hosts ?? [];
+}
+
 /** Largest result that is shown; longer ones are downloaded. */
 export const LARGEST_RESULT = 14 * 1024 * 1024;
 

@@ -1,5 +1,7 @@
+import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type CSSProperties, type ReactNode, useState } from "react";
+import { getHosts } from "../../api/executions.ts";
 import { clockWithMillis } from "../../time/format.ts";
 import { useZone } from "../../time/zone.ts";
 import { type Piece, parseAnsi } from "../../ui/ansi.ts";
@@ -19,11 +21,14 @@ interface LineProps {
   /** First marked line; 0 if there is none. */
   marked: number;
   isMerged: boolean;
+  /** The merged tasks ran on several hosts. */
+  namesHost: boolean;
   measure: (element: HTMLElement | null) => void;
 }
 
 /** A line with its number, or with its task where several write. */
-export function LineView({ line, index, isMarked, isHit, marked, isMerged, measure }: LineProps): ReactNode {
+export function LineView(props: LineProps): ReactNode {
+  const { line, index, isMarked, isHit, marked, isMerged, namesHost, measure } = props;
   const [isWhole, setWhole] = useState(false);
   const zone = useZone();
   const mark = useMark();
@@ -60,6 +65,7 @@ export function LineView({ line, index, isMarked, isHit, marked, isMerged, measu
           {line.number}
         </span>
       )}
+      {namesHost && line.execution && <Host execution={line.execution} />}
       {!Number.isNaN(line.at) && <time>{clockWithMillis(line.at, zone)}</time>}
       <code>
         {pieces.map((piece, at) => (
@@ -95,6 +101,21 @@ function TaskLink({ line }: { line: Line }): ReactNode {
     >
       {task}
     </Link>
+  );
+}
+
+/** The host of a task that has exactly one. With several, each line begins with its host. */
+function Host({ execution }: { execution: string }): ReactNode {
+  const { data } = useQuery({
+    queryKey: ["hosts of", execution],
+    queryFn: ({ signal }) => getHosts(execution, signal),
+    staleTime: Number.POSITIVE_INFINITY,
+  });
+  const host = data?.length === 1 ? data[0] : undefined;
+  return (
+    <span className="line-host" title={host}>
+      {host}
+    </span>
   );
 }
 

@@ -1,3 +1,4 @@
+import { useQuery } from "@tanstack/react-query";
 import { useVirtualizer } from "@tanstack/react-virtual";
 import {
   type CSSProperties,
@@ -10,6 +11,7 @@ import {
   useState,
 } from "react";
 import { useSwitch } from "../../ui/switch.ts";
+import { executionQuery } from "../queries.ts";
 import { LineView } from "./LineView.tsx";
 import { LogTools } from "./LogTools.tsx";
 import { timesSwitch, wrapSwitch } from "./switches.ts";
@@ -39,6 +41,7 @@ function markedRange(text: string | undefined): [number, number] {
 export function LogView({ log, marked }: Props): ReactNode {
   const { lines, output, earlier, before, readEarlier } = log;
   const isMerged = output.below;
+  const hosts = useQuery({ ...executionQuery(output.id), enabled: false }).data?.hosts ?? [];
   const wraps = useSwitch(wrapSwitch);
   const hasTimes = useSwitch(timesSwitch);
   const scroller = useRef<HTMLDivElement>(null);
@@ -168,6 +171,7 @@ export function LogView({ log, marked }: Props): ReactNode {
                     isHit={found.wanted !== "" && line.text.toLowerCase().includes(found.wanted)}
                     marked={first}
                     isMerged={isMerged}
+                    namesHost={isMerged && hosts.length > 1}
                   />
                 )
               );
