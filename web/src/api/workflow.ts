@@ -137,6 +137,8 @@ export async function listItems(
   const { body, headers } = await send("GET /api/v1/executions", {
     query: {
       task_execution: task,
+      // Users who have only shared actions may ask for these.
+      viewable: true,
       view: "row",
       sort_asc: "true",
       limit: ITEMS_PAGE,

@@ -5,6 +5,7 @@ import { getWait, type Row, type Wait } from "../api/executions.ts";
 import type { RawExecution } from "../api/raw.ts";
 import { groupOf, isFailed } from "../api/status.ts";
 import { Answer } from "../inquiries/Answer.tsx";
+import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { exact } from "../time/format.ts";
 import { Lasting, Time } from "../time/Time.tsx";
@@ -123,6 +124,7 @@ function SinceSuccess({ raw, row }: { raw: RawExecution; row: Row }): ReactNode 
   const last = useQuery({
     queryKey: ["last success", row.id],
     queryFn: ({ signal }) => findLastSuccess(row, isOlder, signal),
+    enabled: useCan("execution_list") === true,
     staleTime: Number.POSITIVE_INFINITY,
   });
   const before = useQuery({ ...executionQuery(last.data?.id ?? ""), enabled: !!last.data });

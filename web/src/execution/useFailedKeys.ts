@@ -1,20 +1,22 @@
-import { type QueryClient, useQueryClient } from "@tanstack/react-query";
+import { type InfiniteData, type QueryClient, useQueryClient } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { isFailed } from "../api/status.ts";
-import type { Workflow } from "../api/workflow.ts";
+import type { ItemPage, Workflow } from "../api/workflow.ts";
 import { useKeys } from "../ui/keys.ts";
 import { decisiveOf } from "./timeline/tasks.ts";
 
-/** Returns the failed tasks of a workflow and of those below it, as far as they were read. */
+/** Returns the failed tasks and items of a workflow and of those below it, as far as they were read. */
 function failedBelow(client: QueryClient, id: string): string[] {
   const workflow = client.getQueryData<Workflow>(["workflow", id]);
   return (workflow?.tasks ?? [])
     .filter(task => isFailed(task.status))
     .flatMap(task => {
-      const decisive = decisiveOf(task);
-      if (!decisive) return [];
-      const below = decisive.isWorkflow ? failedBelow(client, decisive.id) : [];
-      return below.length > 0 ? below : [decisive.id];
+      const items = client.getQueryData<InfiniteData<ItemPage>>(["items", id, task.id, true]);
+      return items?.pages.flatMap(page => page.rows) ?? decisiveOf(task) ?? [];
+    })
+    .flatMap(row => {
+      const below = row.isWorkflow ? failedBelow(client, row.id) : [];
+      return below.length > 0 ? below : [row.id];
     });
 }
 
