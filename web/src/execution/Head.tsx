@@ -1,4 +1,4 @@
-import { useMutation, useQuery } from "@tanstack/react-query";
+import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useRef, useState } from "react";
 import { cancelExecution, changeStatus, type Row } from "../api/executions.ts";
@@ -132,7 +132,10 @@ function Starter({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
 }
 
 function Actions({ raw, row, awaitsResponse }: Props): ReactNode {
-  const canceling = useMutation({ mutationFn: () => cancelExecution(row.id) });
+  const client = useQueryClient();
+  // Without the event stream, the page would show the change only when it polls next.
+  const refresh = () => client.invalidateQueries({ queryKey: executionQuery(row.id).queryKey });
+  const canceling = useMutation({ mutationFn: () => cancelExecution(row.id), onSuccess: refresh });
   const isAsking = row.isWorkflow && row.status === "paused" && awaitsResponse;
   const wait = useQuery({
     queryKey: ["row's wait", row.id, row.status],
@@ -142,7 +145,7 @@ function Actions({ raw, row, awaitsResponse }: Props): ReactNode {
   });
   const pausing = useMutation({
     mutationFn: (to: "pausing" | "resuming") => changeStatus(row.id, to),
-    onSuccess: () => isAsking && wait.refetch(),
+    onSuccess: () => Promise.all([refresh(), isAsking && wait.refetch()]),
   });
   const canResume = row.status === "paused" && (!isAsking || wait.data?.reason === "pause");
   const canPause = !canResume && (row.status === "running" || awaitsResponse) && isCancelable(row.status);

@@ -1,10 +1,11 @@
-import { type Query, useQueryClient } from "@tanstack/react-query";
+import { type Query, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useCallback, useEffect, useRef } from "react";
 import type { Row } from "../api/executions.ts";
 import { isCompleted, type Status } from "../api/status.ts";
 import type { Workflow, WorkflowTask } from "../api/workflow.ts";
 import type { Message } from "../live/connection.ts";
 import { useLive } from "../live/live.ts";
+import { executionQuery } from "./queries.ts";
 
 /** Queries about executions, by the first part of their keys. */
 const KINDS = ["execution", "workflow", "decisive", "result", "items"];
@@ -33,6 +34,17 @@ export function useRunEvents(root: string): void {
     changed.current.clear();
     void client.invalidateQueries({ queryKey: ["decisive", root] });
   }, [client, root]);
+
+  // Without the event stream, the status may be read before the tasks are. They must not contradict it.
+  const status = useQuery({ ...executionQuery(root), enabled: false }).data?.status;
+  const shownStatus = useRef(status);
+  useEffect(() => {
+    if (shownStatus.current !== undefined && shownStatus.current !== status) {
+      changed.current.add(root);
+      timer.current ??= setTimeout(refresh);
+    }
+    shownStatus.current = status;
+  }, [status, root, refresh]);
 
   const onMessage = useCallback(
     (message: Message) => {
