@@ -1,9 +1,11 @@
 import { useQuery } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from "react";
+import type { RunnableAction } from "../api/generated.ts";
 import { actionsQuery } from "../catalog/actions.ts";
 import { findActions } from "../catalog/find.ts";
 import { ID_START } from "../executions/search.ts";
+import { overviewQuery } from "../overview/overviewQuery.ts";
 import { findRules } from "../rules/find.ts";
 import { rulesQuery } from "../rules/queries.ts";
 import { Dialog } from "../ui/Dialog.tsx";
@@ -50,7 +52,7 @@ export function Palette(): ReactNode {
 function Search({ onClose }: { onClose: () => void }): ReactNode {
   const [text, setText] = useState("");
   const [active, setActive] = useState(0);
-  const targets = useTargets(text.trim());
+  const { targets, isLoading } = useTargets(text.trim());
   const id = useId();
   const list = useRef<HTMLDivElement>(null);
   // biome-ignore lint/correctness/useExhaustiveDependencies: another one is active, or the same in another list.
@@ -107,15 +109,26 @@ function Search({ onClose }: { onClose: () => void }): ReactNode {
           </div>
         ))}
       </div>
+      {targets.length === 0 && !isLoading && <p role="status">No matches.</p>}
     </Dialog>
   );
 }
 
-function useTargets(text: string): Target[] {
+/** Returns all actions, or those that the user may run if they can't list all. */
+function useFindableActions(canList: boolean): { actions: RunnableAction[]; isLoading: boolean } {
+  const all = useQuery({ ...actionsQuery, enabled: canList });
+  const own = useQuery({ ...overviewQuery, enabled: !canList });
+  return {
+    actions: (canList ? all.data : own.data?.actions) ?? [],
+    isLoading: (canList ? all : own).isLoading,
+  };
+}
+
+function useTargets(text: string): { targets: Target[]; isLoading: boolean } {
   const navigate = useNavigate();
   const entries = useEntries();
   const has = (page: string): boolean => entries.some(entry => entry.to === page);
-  const { data: actions = [], isLoading } = useQuery({ ...actionsQuery, enabled: has("/actions") });
+  const { actions, isLoading } = useFindableActions(has("/actions"));
   const rules = useQuery({ ...rulesQuery, enabled: has("/rules") }).data ?? [];
   const pages = entries
     .filter(({ name, words }) => hasWords(text, [name, words]))
@@ -130,7 +143,7 @@ function useTargets(text: string): Target[] {
     );
   if (/^[0-9a-f]{24}$/.test(text)) {
     const go = (): void => void navigate({ to: "/executions/$id", params: { id: text } });
-    return [{ key: text, icon: "executions", name: text, about: "Execution", go }];
+    return { targets: [{ key: text, icon: "executions", name: text, about: "Execution", go }], isLoading };
   }
   const search = ID_START.test(text) ? { id: text } : { text };
   const executionsWith: Target = {
@@ -145,7 +158,7 @@ function useTargets(text: string): Target[] {
   // Those without an action are on the page of packs.
   const packs = [...new Set(has("/packs") ? found.map(action => action.pack) : [])].filter(isMeant);
   const foundRules = text === "" ? [] : findRules(rules, text).slice(0, MAX_RULES);
-  return [
+  const targets = [
     ...found.slice(0, MAX_ACTIONS).map(action => ({
       key: action.ref,
       icon: "play" as const,
@@ -171,4 +184,5 @@ function useTargets(text: string): Target[] {
     // Enter means the first target, which may be an action that isn't read yet.
     ...(text === "" || isLoading || !has("/executions") ? [] : [executionsWith]),
   ];
+  return { targets, isLoading };
 }

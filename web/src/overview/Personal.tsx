@@ -3,7 +3,7 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { every } from "../api/every.ts";
 import type { Row } from "../api/executions.ts";
-import { getOverview, MAX_OWN_INQUIRIES } from "../api/overview.ts";
+import { MAX_OWN_INQUIRIES } from "../api/overview.ts";
 import { InquiryLinks } from "../inquiries/InquiryLinks.tsx";
 import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
@@ -11,6 +11,7 @@ import { StatusText } from "../status/StatusIcon.tsx";
 import { Time } from "../time/Time.tsx";
 import { Notice } from "../ui/Notice.tsx";
 import { ShortList } from "../ui/ShortList.tsx";
+import { overviewQuery } from "./overviewQuery.ts";
 import { LoadState, Panel } from "./Panel.tsx";
 import { Runbooks } from "./Runbooks.tsx";
 
@@ -22,12 +23,7 @@ export function Personal({ isAlone }: { isAlone: boolean }): ReactNode {
   const canListActions = useCan("action_list");
   const canListExecutions = useCan("execution_list");
   const canListInquiries = useCan("inquiry_list");
-  const overview = useQuery({
-    queryKey: ["overview"],
-    queryFn: ({ signal }) => getOverview(signal),
-    refetchInterval: every(REFRESH_INTERVAL),
-    staleTime: 0,
-  });
+  const overview = useQuery({ ...overviewQuery, refetchInterval: every(REFRESH_INTERVAL) });
   const { data } = overview;
   if (data === null) return isAlone && <Notice title="Upgrade this node to see what you can run" />;
   if (!data) return <LoadState of={[overview]} />;
