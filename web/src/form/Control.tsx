@@ -91,6 +91,8 @@ export function Control(props: ControlProps): ReactNode {
         : "One item per line, or JSON.",
     object: "JSON",
   } as Record<string, string>;
+  const isDefaulted = text === "" && action !== undefined && !schema.required && kind !== "secret";
+  const applied = isDefaulted ? textOf(field, schema.default) : "";
   return (
     <div className="field" data-kind={expression?.isOn ? "text" : kind} data-format={schema.format}>
       <label htmlFor={id}>
@@ -130,6 +132,7 @@ export function Control(props: ControlProps): ReactNode {
       <small id={`${id}-about`}>
         {error && <span role="alert">{error} </span>}
         {schema.description} {!isLookup && hints[kind]}
+        {applied && <b> If you leave this empty, the default applies: {applied.replaceAll("\n", ", ")}</b>}
       </small>
     </div>
   );
