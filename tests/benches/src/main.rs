@@ -17,8 +17,9 @@ mod stats;
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
+use tokio::signal::unix::{SignalKind, signal};
 
 use crate::limits::Limits;
 
@@ -55,7 +56,7 @@ fn main() -> Result<()> {
         && first == "cluster"
     {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
-        return runtime.block_on(cluster::run(&bin_dirs, names));
+        return runtime.block_on(until_interrupted(cluster::run(&bin_dirs, names)));
     }
     if let [command, data, count] = arguments.measurements.as_slice()
         && command == "fill"
@@ -67,5 +68,15 @@ fn main() -> Result<()> {
     let limits = Limits::measure(&data_root)?;
     print!("{limits}");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(measure::run(&bin_dirs, &data_root, limits, &arguments.measurements))
+    runtime.block_on(until_interrupted(measure::run(&bin_dirs, &data_root, limits, &arguments.measurements)))
+}
+
+/// Drops the measurements on a signal, which stops their nodes and servers and removes their networks.
+async fn until_interrupted(measurements: impl Future<Output = Result<()>>) -> Result<()> {
+    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    tokio::select! {
+        result = Box::pin(measurements) => result,
+        _ = interrupt.recv() => bail!("interrupted"),
+        _ = terminate.recv() => bail!("terminated"),
+    }
 }
