@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use bytes::Bytes;
 use e2e::Api;
+use futures::future::try_join_all;
 use http::Method;
 use serde_json::json;
 
@@ -30,7 +31,7 @@ pub const WORKLOADS: [Workload; 5] = [
 pub struct Workload {
     pub action: &'static str,
     pub parameters: &'static [(&'static str, &'static str)],
-    /// Approximate number of executions in a turn.
+    /// Approximate number of executions in a round.
     pub count: usize,
 }
 
@@ -81,13 +82,14 @@ async fn run(nodes: &[Api], workload: Workload, each: usize) -> Result<()> {
     wait_for(&mut Client::connect(&nodes[0]).await?, action, before + (each * CLIENTS) as u64, POLL_INTERVAL).await
 }
 
-/// Measures builds in turns, so that a change in the machine's speed affects all of them. Prints the medians, and how each
-/// build compares with the first. `measure` gets the index of a build.
+/// Measures all builds at the same time, because a shared machine's speed changes from one second to the next. Prints the
+/// medians of the rounds, and how each build compares with the first. `measure` gets the index of a build.
 pub async fn compare(bin_dirs: &[PathBuf], measure: impl AsyncFn(usize) -> Result<Cost>) -> Result<()> {
     let mut builds = Vec::from_iter(bin_dirs.iter().map(|bin_dir| (bin_dir, Vec::new())));
     for _ in 0..number("SQUALL_BENCH_ROUNDS", 9).max(1) {
-        for (build, (_, rounds)) in builds.iter_mut().enumerate() {
-            rounds.push(measure(build).await?);
+        let costs = try_join_all((0..builds.len()).map(|build| measure(build))).await?;
+        for ((_, rounds), cost) in builds.iter_mut().zip(costs) {
+            rounds.push(cost);
         }
     }
     for (place, (bin_dir, rounds)) in builds.iter().enumerate() {

@@ -61,11 +61,11 @@ pub async fn workflow_cost(bin_dirs: &[PathBuf]) -> Result<()> {
     for workload in WORKLOADS {
         // A cluster on one machine takes several times as long as a single node.
         let workload = Workload { count: workload.count / 4, ..workload };
-        let turn = async |build: usize| {
+        let round = async |build: usize| {
             let (nodes, lab, _) = &clusters[build];
             Cost::measure(nodes, workload, || total_cpu_millis(lab)).await
         };
-        compare(bin_dirs, turn).await?;
+        compare(bin_dirs, round).await?;
     }
     Ok(())
 }

@@ -18,11 +18,11 @@ pub async fn run(bench: &Bench, bin_dirs: &[PathBuf]) -> Result<()> {
             super::register(&mut client, "flows").await?;
             nodes.push((server, [client.access.clone()], bench.data));
         }
-        let turn = async |build: usize| {
+        let round = async |build: usize| {
             let (server, access, _) = &nodes[build];
             Cost::measure(access, workload, || Ok(server.cpu_time().as_secs_f64() * 1e3)).await
         };
-        compare(bin_dirs, turn).await?;
+        compare(bin_dirs, round).await?;
     }
     Ok(())
 }
