@@ -63,6 +63,7 @@ browser_tests! {
     overview: "overview",
     pools: "pools",
     roles: "roles",
+    shared_runs: "sharedRuns",
     sharing: "sharing",
     rules: "rules",
     runbooks: "runbooks",
