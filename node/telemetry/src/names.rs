@@ -303,7 +303,7 @@ mod tests {
     #[test]
     fn every_recorded_metric_is_described() {
         let mut names = std::collections::BTreeSet::new();
-        collect_recorded_names(std::path::Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")), &mut names);
+        collect_recorded_names(std::path::Path::new("../.."), &mut names);
         names.retain(|name| name.starts_with("squall_"));
         assert!(names.len() > 20, "{names:?}");
         let known = |name: &String| all().any(|metric| metric.name == name);

@@ -75,7 +75,7 @@ fn all_pass(folder: &Path) -> usize {
 
 #[test]
 fn own_cases() {
-    assert!(all_pass(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases")) > 20);
+    assert!(all_pass(Path::new("tests/cases")) > 20);
 }
 
 #[test]

@@ -244,7 +244,7 @@ fn start(tasks: &Value, keys: &dyn KeySource) -> Instance {
 }
 
 fn cases() -> Vec<(String, Case)> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases/mistral");
+    let folder = Path::new("tests/cases/mistral");
     let mut cases = Vec::new();
     for entry in std::fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
@@ -408,7 +408,7 @@ fn items_that_are_no_longer_in_the_list_fail_the_task() {
 
 #[test]
 fn examples_have_no_faults() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../packs/examples/actions/workflows");
+    let folder = Path::new("../../packs/examples/actions/workflows");
     for name in ["basic", "branching", "error-handling", "join", "repeat", "reverse", "workbook"] {
         let text = std::fs::read_to_string(folder.join(format!("mistral-{name}.yaml"))).unwrap();
         let document = pycompat::yaml::load(&text).unwrap();
