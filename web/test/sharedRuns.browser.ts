@@ -9,7 +9,7 @@ import { createData, defineAccess, PASSWORD, removeData, startNode, type TestNod
 import { type Pages, servePages } from "./pages.ts";
 import { Fleet, USER } from "./sshd.ts";
 
-const TIDY = `until [ -e "$HOME/go" ]; do sleep 0.1; done
+const TIDY = `while [ -d "$HOME" ] && [ ! -e "$HOME/go" ]; do sleep 0.1; done
 echo checking
 if [ -e "$HOME/full" ]; then echo "Read-only file system" >&2; exit 3; fi
 printf 'freed 12 MB'`;
