@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use bytes::Bytes;
 use e2e::Api;
-use futures::future::try_join_all;
+use futures::{StreamExt, TryStreamExt, stream};
 use http::Method;
 use serde_json::json;
 
@@ -82,12 +82,25 @@ async fn run(nodes: &[Api], workload: Workload, each: usize) -> Result<()> {
     wait_for(&mut Client::connect(&nodes[0]).await?, action, before + (each * CLIENTS) as u64, POLL_INTERVAL).await
 }
 
-/// Measures all builds at the same time, because a shared machine's speed changes from one second to the next. Prints the
-/// medians of the rounds, and how each build compares with the first. `measure` gets the index of a build.
-pub async fn compare(bin_dirs: &[PathBuf], measure: impl AsyncFn(usize) -> Result<Cost>) -> Result<()> {
+/// How the builds are loaded in each round.
+#[derive(Clone, Copy)]
+pub enum Order {
+    /// More precise, because a shared machine's speed changes from one second to the next.
+    Together,
+    /// For builds that would overload the machine together.
+    InTurns,
+}
+
+/// Prints the medians of several rounds, and how each build compares with the first. `measure` gets the index of a build.
+pub async fn compare(bin_dirs: &[PathBuf], order: Order, measure: impl AsyncFn(usize) -> Result<Cost>) -> Result<()> {
     let mut builds = Vec::from_iter(bin_dirs.iter().map(|bin_dir| (bin_dir, Vec::new())));
     for _ in 0..number("SQUALL_BENCH_ROUNDS", 9).max(1) {
-        let costs = try_join_all((0..builds.len()).map(|build| measure(build))).await?;
+        let at_once = match order {
+            Order::Together => builds.len(),
+            Order::InTurns => 1,
+        };
+        let costs: Vec<Cost> =
+            stream::iter(0..builds.len()).map(|build| measure(build)).buffered(at_once).try_collect().await?;
         for ((_, rounds), cost) in builds.iter_mut().zip(costs) {
             rounds.push(cost);
         }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::scale::counters::total_cpu_millis;
 use super::{admins, lab, number};
 use crate::client::Client;
-use crate::cost::{Cost, WORKLOADS, Workload, compare};
+use crate::cost::{Cost, Order, WORKLOADS, Workload, compare};
 use crate::load::{one, request_for, succeeded, throughput, wait_for};
 use crate::stats::Samples;
 
@@ -65,7 +65,7 @@ pub async fn workflow_cost(bin_dirs: &[PathBuf]) -> Result<()> {
             let (nodes, lab, _) = &clusters[build];
             Cost::measure(nodes, workload, || total_cpu_millis(lab)).await
         };
-        compare(bin_dirs, round).await?;
+        compare(bin_dirs, Order::InTurns, round).await?;
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 
 use super::Bench;
-use crate::cost::{Cost, WORKLOADS, compare};
+use crate::cost::{Cost, Order, WORKLOADS, compare};
 
 pub async fn run(bench: &Bench, bin_dirs: &[PathBuf]) -> Result<()> {
     for workload in WORKLOADS {
@@ -22,7 +22,7 @@ pub async fn run(bench: &Bench, bin_dirs: &[PathBuf]) -> Result<()> {
             let (server, access, _) = &nodes[build];
             Cost::measure(access, workload, || Ok(server.cpu_time().as_secs_f64() * 1e3)).await
         };
-        compare(bin_dirs, round).await?;
+        compare(bin_dirs, Order::Together, round).await?;
     }
     Ok(())
 }
