@@ -13,6 +13,15 @@ export PATH=$HOME/.cache/squall/nextest/bin:$PATH
 # Runs nextest. `cargo nextest` could prefer an older one in Cargo's home to that of scripts/deps.sh.
 nextest() { cargo-nextest nextest "$@"; }
 
+# Makes Cargo rebuild this clone's crates if another clone has used the target directory since. Cargo only compares the
+# times of files, so it would keep the other clone's programs, with their code and their paths.
+claim_target_directory() {
+    local owner=$CARGO_TARGET_DIR/clone
+    [ "$(cat "$owner" 2>/dev/null)" != "$PWD" ] || return 0
+    [ ! -f "$owner" ] || find . \( -name target -o -name node_modules \) -prune -o -name '*.rs' -exec touch {} +
+    mkdir -p "$CARGO_TARGET_DIR" && echo "$PWD" >"$owner"
+}
+
 # Removes the incremental caches that were used longest ago, until the rest fit into INCREMENTAL_CACHE_MB. Does nothing
 # while Cargo builds.
 trim_incremental_caches() (

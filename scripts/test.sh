@@ -216,6 +216,7 @@ tests() {
     if [ -n "${lint_session:-}" ]; then required_step "the rest of the lints" finish_lint || true; fi
 }
 
+claim_target_directory
 if wants lint && ! needs_servers; then lint; fi
 if [ "$parts" != lint ]; then tests; fi
 python3 scripts/test_report.py "$results" ${no_skips:+--no-skips}
