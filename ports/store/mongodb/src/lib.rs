@@ -2,7 +2,7 @@
 //!
 //! * [`MongoStore`] is opened with [`MongoOptions`]; the node uses it as a `Store`.
 //! * A document is `{_id, rev, body, k_<field>…, w}`: the JSON text as it was given, the declared keys, and the marker
-//!   of the commit that wrote it.
+//!   of the commit that wrote it. A transaction that leaves it unchanged increments its field `locks`.
 //! * A batch of one write is one operation; a longer or fenced one is a transaction, and under load batches share one
 //!   (`commit`). All writes are journaled and confirmed by a majority; reads return only what a majority has.
 //!   Under load, reads by id share a request (`reads`).

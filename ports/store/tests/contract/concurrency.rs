@@ -82,6 +82,28 @@ pub async fn replaced_documents_are_found(factory: &impl Factory) {
     }
 }
 
+/// Each of two batches changes the document that the other would leave as it is, so the later one finds a change.
+pub async fn writes_without_effect_have_an_order(factory: &impl Factory) {
+    let store = factory.open("without-effect").await;
+    // Returns a write without effect on a document that exists or doesn't, and a write that changes this.
+    let writes = |place: Id, exists: bool| {
+        let (present, absent) = (insert_or_ignore(place, "new", vec![]), delete(place, None));
+        if exists { (present, absent) } else { (absent, present) }
+    };
+    for round in 0..60 {
+        let documents = [(id(2 * round), round % 3 > 0), (id(2 * round + 1), round % 3 > 1)];
+        let existing = documents.iter().filter(|(_, exists)| *exists);
+        store.commit(batch(existing.map(|(place, _)| insert(*place, "old", vec![])))).await.unwrap();
+        let [(keep_one, change_one), (keep_other, change_other)] = documents.map(|(id, exists)| writes(id, exists));
+        let batches = [batch([keep_one, change_other]), batch([keep_other, change_one])];
+        let outcomes = join_all(batches.map(|batch| store.commit(batch))).await;
+        let found_no_change = |outcome: &&Result<Vec<_>, _>| {
+            matches!(outcome.as_ref().unwrap()[0], WriteOutcome::AlreadyExists | WriteOutcome::NotFound)
+        };
+        assert_eq!(outcomes.iter().filter(found_no_change).count(), 1, "{documents:?}: {outcomes:?}");
+    }
+}
+
 pub async fn slots_are_given_once(factory: &impl Factory) {
     let store = factory.open("slots").await;
     let mut tasks = JoinSet::new();

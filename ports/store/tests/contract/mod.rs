@@ -151,7 +151,7 @@ macro_rules! store_contract {
         $crate::store_contract!(@module $factory, concurrency: [
             compare_and_set_counts_exactly, reads_see_earlier_commits, one_of_many_inserts, replaced_documents_are_found, slots_are_given_once, transfers_are_never_half_seen,
             abandoned_commits_are_whole, refusals_do_not_touch_others, grouped_writes_have_their_own_outcomes,
-            grouped_batches_keep_their_order, many_readers, check_answers,
+            grouped_batches_keep_their_order, writes_without_effect_have_an_order, many_readers, check_answers,
         ]);
         $crate::store_contract!(@module $factory, random: [
             one_by_one_as_the_reference, at_once_as_in_some_order, random_queries, pages_of_indexed_alternatives,

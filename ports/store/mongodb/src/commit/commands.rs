@@ -15,7 +15,7 @@ use crate::store::Inner;
 /// Maximum size of the writes in one command. The driver sends a command as one document, and MongoDB accepts documents
 /// of 16 MiB with 16 KiB of framing.
 const MAX_COMMAND_BYTES: usize = 15 << 20;
-const MAX_COMMAND_WRITES: usize = 1_000;
+pub(super) const MAX_COMMAND_WRITES: usize = 1_000;
 /// Upper bounds of what a write, and each of its keys, takes besides its texts: field names, id, revision and marker.
 const WRITE_FRAMING_BYTES: usize = 256;
 const KEY_FRAMING_BYTES: usize = 16;

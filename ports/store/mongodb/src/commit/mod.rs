@@ -7,6 +7,7 @@ mod patience;
 mod single;
 mod stale_transactions;
 mod transaction;
+mod unchanged;
 
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::commands::{self, Statement, first_error};
 use super::stale_transactions::abort_former_holder;
-use super::{duplicate, stale};
+use super::{duplicate, stale, unchanged};
 use crate::documents::CommitMarker;
 use crate::error::{DUPLICATE_KEY, OperationError, WRITE_CONFLICT, classify, code, index_in, unavailable};
 use crate::options::majority;
@@ -26,6 +26,7 @@ use crate::sharding::Topology;
 use crate::store::{Inner, RetryLoop, retry_read};
 
 pub(crate) const FENCES: &str = "squall_fences";
+const CREATED: &str = "a document was inserted concurrently";
 
 /// Outcome of a single attempt at a transaction.
 pub(super) enum TryOutcome {
@@ -49,6 +50,8 @@ enum TransactionError {
         index: String,
     },
     Fence,
+    /// Another client created a document that the transaction had found absent.
+    Created,
 }
 
 impl From<Error> for TransactionError {
@@ -93,10 +96,11 @@ pub(super) async fn commit_all(inner: &Inner, batches: &[&Batch]) -> Result<Vec<
             TransactionError::Duplicate { at, index } => match statements[at].write {
                 // Another client created the document after the transaction had read: try again.
                 Write::Insert { or_ignore: true, .. } if index == ID_INDEX => {
-                    attempts.wait_before_retry("a document was inserted concurrently".to_owned()).await?;
+                    attempts.wait_before_retry(CREATED.to_owned()).await?;
                 }
                 write => return Err(duplicate(inner, write, &index).await),
             },
+            TransactionError::Created => attempts.wait_before_retry(CREATED.to_owned()).await?,
             TransactionError::Driver(error) => match classify(&error) {
                 OperationError::Transient(text)
                 | OperationError::OutcomeUnknown(text)
@@ -157,6 +161,13 @@ async fn attempt(
         advance_fence(inner, session, fence).await?;
     }
     let outcomes = apply(inner, session, statements, marker, one_by_one).await?;
+    for command in unchanged::lock_commands(inner, statements, &outcomes) {
+        match first_error(&inner.database.run_command(command).session(&mut *session).await?) {
+            Some((_, DUPLICATE_KEY, _)) => return Err(TransactionError::Created),
+            Some((_, _, text)) => return Err(StoreError::Unavailable(text).into()),
+            None => {}
+        }
+    }
     commit_session(session, Instant::now() + inner.deadline).await?;
     Ok(outcomes)
 }
