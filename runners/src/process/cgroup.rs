@@ -210,6 +210,15 @@ fn is_removed(directory: &Path) -> bool {
     fs::remove_dir(directory).is_ok() || !directory.exists()
 }
 
+/// Removes the empty groups of an ended node. This never fails: another node may be removing them at the same time, and
+/// groups that stay don't affect this node's limits.
+fn remove_leftovers(runs: &Path) {
+    for run in fs::read_dir(runs).into_iter().flatten().flatten().filter(|entry| entry.path().is_dir()) {
+        is_removed(&run.path());
+    }
+    is_removed(runs);
+}
+
 /// Returns the directory for this process's attempts below its own group. Removes those of ended processes.
 fn parent(own: &Path, version: Version) -> io::Result<PathBuf> {
     let mut has_had_node = false;
@@ -218,10 +227,7 @@ fn parent(own: &Path, version: Version) -> io::Result<PathBuf> {
         let pid = name.to_str().and_then(|name| name.strip_prefix(RUNS));
         has_had_node |= pid.is_some();
         if pid.is_some_and(|pid| !Path::new("/proc").join(pid).exists()) {
-            for run in fs::read_dir(old.path())?.filter_map(Result::ok).filter(|entry| entry.path().is_dir()) {
-                is_removed(&run.path());
-            }
-            is_removed(&old.path());
+            remove_leftovers(&old.path());
         }
     }
     if version == Version::Two {
@@ -364,5 +370,24 @@ mod tests {
         }
         drop(groups.make("two").unwrap());
         assert!(!runs.join("one").exists());
+    }
+
+    #[test]
+    fn nodes_that_start_together_all_get_their_groups() {
+        let directory = tempfile::tempdir().unwrap();
+        let own = directory.path();
+        for ended in 0..500 {
+            fs::create_dir_all(own.join(format!("{RUNS}99999{ended:03}/run"))).unwrap();
+        }
+        let start = std::sync::Barrier::new(4);
+        std::thread::scope(|scope| {
+            for _ in 0..4 {
+                scope.spawn(|| {
+                    start.wait();
+                    assert!(parent(own, Version::One).unwrap().is_dir());
+                });
+            }
+        });
+        assert_eq!(fs::read_dir(own).unwrap().count(), 1);
     }
 }
