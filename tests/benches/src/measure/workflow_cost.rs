@@ -1,18 +1,23 @@
 //! CPU time of actions and workflows on a busy node, without that of the actions' processes.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use tempfile::TempDir;
 
 use super::Bench;
 use crate::cost::{Cost, Order, WORKLOADS, compare};
 
 pub async fn run(bench: &Bench, bin_dirs: &[PathBuf]) -> Result<()> {
+    let mut copies = Vec::new();
+    for bin_dir in bin_dirs {
+        copies.push(copy_program(bin_dir, bench.data.path()).await?);
+    }
     for workload in WORKLOADS {
         let mut nodes = Vec::new();
-        for bin_dir in bin_dirs {
+        for copy in &copies {
             let data = tempfile::tempdir_in(bench.data.path())?;
-            let bench = Bench { bin_dir: bin_dir.clone(), data, limits: bench.limits };
+            let bench = Bench { bin_dir: copy.path().to_owned(), data, limits: bench.limits };
             crate::packs::write_flows(&bench.packs())?;
             let (server, mut client) = bench.start().await?;
             super::register(&mut client, "flows").await?;
@@ -25,4 +30,15 @@ pub async fn run(bench: &Bench, bin_dirs: &[PathBuf]) -> Result<()> {
         compare(bin_dirs, Order::Together, round).await?;
     }
     Ok(())
+}
+
+/// Copies `squall` to a new directory. Nodes that run the same file share its code in the processor's caches, which gives
+/// them an advantage over the others.
+async fn copy_program(bin_dir: &Path, parent: &Path) -> Result<TempDir> {
+    let directory = tempfile::tempdir_in(parent)?;
+    let (program, copy) = (bin_dir.join("squall"), directory.path().join("squall"));
+    tokio::fs::copy(&program, &copy).await.with_context(|| format!("can't copy {}", program.display()))?;
+    // Otherwise the disk would still be busy with the copy during the first rounds.
+    tokio::fs::File::open(&copy).await?.sync_all().await?;
+    Ok(directory)
 }
