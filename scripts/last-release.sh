@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034
 # Sourced, after scripts/cargo.sh, by the scripts that use the last release.
-release=6926b959
+release=3bf6bc31
 # The release has a target directory of its own, or its programs would replace today's.
 released=$CARGO_TARGET_DIR/released-$release
 tree=$released/tree

@@ -1,6 +1,6 @@
 namespace: squall
 name: squall
-version: 0.5.0
+version: 0.6.0
 readme: README.md
 authors:
   - the authors of Squall

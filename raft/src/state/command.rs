@@ -24,7 +24,8 @@ use super::{NodeId, Secret};
 /// * 8: no new command. From here on, all nodes read and apply what release 0.3.0 stores.
 /// * 9: no new command. From here on, all nodes read and apply what release 0.4.0 stores.
 /// * 10: no new command. From here on, all nodes read and apply what release 0.5.0 stores.
-pub const COMMAND_VERSION: u16 = 10;
+/// * 11: no new command. From here on, all nodes read and apply what release 0.6.0 stores.
+pub const COMMAND_VERSION: u16 = 11;
 
 /// A change of the [`State`](super::State). Every command can be repeated safely.
 ///
