@@ -18,7 +18,7 @@ pub struct ValidateArguments {
     /// The pack's directory.
     #[arg(default_value = ".")]
     directory: PathBuf,
-    /// Fail on warnings too.
+    /// Fail on warnings too, but not on hints.
     #[arg(long)]
     strict: bool,
     /// Also list, as warnings, what would change if the pack had this edition.
@@ -74,7 +74,7 @@ pub async fn run(arguments: ValidateArguments) -> Result<()> {
     if format == Format::Json {
         print(&serde_json::to_string_pretty(&JsonReport { valid, errors, warnings, report: &report })?)?;
     } else {
-        for finding in &report.findings {
+        for finding in report.all() {
             print(&match format {
                 Format::Github => annotation(&below(&in_repository, finding)),
                 _ => below(&directory, finding).to_string(),
@@ -141,7 +141,12 @@ fn annotation(finding: &Finding) -> String {
     let Finding { file, line, column, severity, code, message } = finding;
     let escape = |text: &str| text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A");
     let file = escape(file).replace(':', "%3A").replace(',', "%2C");
-    format!("::{severity} file={file},line={line},col={column},title={code}::{}", escape(message))
+    let level = match severity {
+        Severity::Error => "error",
+        Severity::Warning => "warning",
+        Severity::Hint => "notice",
+    };
+    format!("::{level} file={file},line={line},col={column},title={code}::{}", escape(message))
 }
 
 /// Checks the values of a pack's configuration, and fails if one is invalid. The file has the pack's name.

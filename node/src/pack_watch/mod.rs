@@ -64,13 +64,13 @@ impl WatchedPack {
             python: context.python.as_deref().unwrap_or(Path::new("python3")),
         };
         let report = lint::check(dir.clone(), environment).await?;
-        report.findings.iter().for_each(|finding| say(&below(&self.shown, finding).to_string()));
+        report.all().for_each(|finding| say(&below(&self.shown, finding).to_string()));
         let changes = if is_in_place {
             let request = RegisterRequest { packs: Some(vec![dir.name]), kinds: None, fail_on_failure: true };
             content::register(services, &request).await?.changes
         } else {
             let Installed { mut plans, mut warnings, .. } = Box::pin(install(context, dir.path, listing, stop)).await?;
-            warnings.retain(|warning| !report.findings.iter().any(|finding| warning.contains(&finding.message)));
+            warnings.retain(|warning| !report.all().any(|finding| warning.contains(&finding.message)));
             warnings.iter().for_each(|warning| say(&format!("Warning: {warning}")));
             plans.pop().map(|plan| plan.resources).unwrap_or_default()
         };

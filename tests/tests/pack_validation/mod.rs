@@ -1,7 +1,8 @@
 //! `squall pack validate`, `squall schema` and `squall dev --watch`.
 //!
-//! `valid.txt` is a pack without findings, and `mistakes.txt` adds files to it. In both, `==> PATH` starts a file, and
-//! `!! SEVERITY CODE | TEXT AT THE COLUMN | PART OF THE MESSAGE` is a finding in the line above.
+//! `valid.txt` is a pack without findings, and `mistakes.txt` adds files to it. `hints.txt` is a pack with only hints.
+//! In each, `==> PATH` starts a file, and `!! SEVERITY CODE | TEXT AT THE COLUMN | PART OF THE MESSAGE` is a finding in the
+//! line above.
 
 mod on_node;
 mod schemas;
@@ -12,7 +13,7 @@ use std::process::Command;
 
 use anyhow::Result;
 use e2e::{binary, repo};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// The start of a finding's line, its end, and a part in between.
 type Expectation = [String; 3];
@@ -98,6 +99,24 @@ fn valid_pack_passes_and_names_what_was_not_checked() -> Result<()> {
         let (has_passed, text) = validate(dir.path(), &Vec::from_iter(arguments.split(' ')));
         assert!(has_passed == passes && text.contains(part), "{arguments}: {text}");
     }
+    Ok(())
+}
+
+#[test]
+fn hints_are_shown_and_fail_nothing() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let expected = unpack("hints.txt", dir.path())?;
+    let (is_valid, text) = validate(dir.path(), &["--strict"]);
+    assert!(is_valid && text.ends_with("The pack shop is valid\n"), "{text}");
+    for [start, end, part] in &expected {
+        let is_it = |line: &str| line.starts_with(start) && line.ends_with(end) && line.contains(part);
+        assert!(text.lines().any(is_it), "no {start}{part} {end} in:\n{text}");
+    }
+    let report: Value = serde_json::from_str(&validate(dir.path(), &["--strict", "--format", "json"]).1)?;
+    assert!(report["valid"] == true && report["warnings"] == 0 && report["findings"] == json!([]), "{report}");
+    assert_eq!(report["hints"].as_array().unwrap().len(), expected.len(), "{report}");
+    let (_, text) = validate(dir.path(), &["--format", "github"]);
+    assert_eq!(text.matches("::notice file=").count(), expected.len(), "{text}");
     Ok(())
 }
 

@@ -10,7 +10,7 @@ use pycompat::yaml::{Outline, Position};
 use super::files::PackFiles;
 use super::report::{Code, Finding, Severity};
 
-/// Maximum number of errors, and of warnings.
+/// Maximum number of findings of each severity.
 const MAX_FINDINGS: usize = 1_000;
 const MAX_MESSAGE_CHARS: usize = 600;
 
@@ -56,7 +56,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Returns `None` for a warning that a comment in its line, or in the line above, switches off.
+    /// Returns `None` for a warning or hint that a comment in its line, or in the line above, switches off.
     pub fn locate(&self, outline: &Outline<'_>) -> Option<Position> {
         let Place { path, word, position, .. } = &self.place;
         let found = position.unwrap_or_else(|| outline.locate(path, word.as_deref()));
@@ -76,6 +76,7 @@ pub struct Findings {
     entries: BTreeSet<Entry>,
     errors: usize,
     warnings: usize,
+    hints: usize,
 }
 
 impl Findings {
@@ -87,8 +88,16 @@ impl Findings {
         self.add(Severity::Warning, code, place, message);
     }
 
+    pub fn hint(&mut self, code: Code, place: Place, message: impl AsRef<str>) {
+        self.add(Severity::Hint, code, place, message);
+    }
+
     pub fn add(&mut self, severity: Severity, code: Code, place: Place, message: impl AsRef<str>) {
-        let count = if severity == Severity::Error { &mut self.errors } else { &mut self.warnings };
+        let count = match severity {
+            Severity::Error => &mut self.errors,
+            Severity::Warning => &mut self.warnings,
+            Severity::Hint => &mut self.hints,
+        };
         if *count < MAX_FINDINGS {
             let mut chars = message.as_ref().chars().map(|c| if c.is_control() { ' ' } else { c });
             let mut message: String = chars.by_ref().take(MAX_MESSAGE_CHARS).collect();
@@ -124,6 +133,11 @@ impl Findings {
                 format!("Only the first {MAX_FINDINGS} errors and the first {MAX_FINDINGS} warnings are listed.");
             let place = Place::file("pack.yaml");
             self.entries.insert(Entry { place, severity: Severity::Warning, code: Code::NotChecked, message });
+        }
+        if self.hints >= MAX_FINDINGS {
+            let message = format!("Only the first {MAX_FINDINGS} hints are listed.");
+            let place = Place::file("pack.yaml");
+            self.entries.insert(Entry { place, severity: Severity::Hint, code: Code::NotChecked, message });
         }
         let entries: Vec<Entry> = self.into_entries().collect();
         let mut findings = Vec::new();

@@ -27,13 +27,14 @@ const MAX_LINES: usize = 100;
 #[derive(Debug, Default)]
 pub struct Summary {
     pub errors: Vec<String>,
+    /// Followed by the hints.
     pub warnings: Vec<String>,
 }
 
 impl Summary {
     fn new(pack: &str, report: Result<Report>) -> Self {
         let mut summary = Self::default();
-        let mut findings = report.map(|report| report.findings).unwrap_or_else(|error| {
+        let mut findings = report.map(|report| [report.findings, report.hints].concat()).unwrap_or_else(|error| {
             summary.errors.push(format!("The pack {pack} wasn't checked: {error}"));
             Vec::new()
         });
@@ -135,7 +136,7 @@ async fn check_part(services: &Services, pack: &str, part: Part) -> Result<Repor
     let needs_files = matches!(part, Part::Files(_) | Part::Definition(FileKind::Action, _));
     let path = if needs_files { activation::directory(services, pack).await? } else { None };
     if needs_files && path.is_none() {
-        return Ok(Report { pack: pack.to_owned(), findings: Vec::new(), unchecked_packs: Vec::new() });
+        return Ok(Report::new(pack.to_owned(), Vec::new(), Vec::new()));
     }
     let (dir, known) = (PackDir { name: pack.to_owned(), path: path.unwrap_or_default() }, known_runners(services)?);
     let read = move || {

@@ -218,6 +218,6 @@ impl Run {
         Budget::within(|| windows::check(&source, &mut findings));
         shell::check(&source, &workflows, &known, &mut findings);
         let findings = findings.locate(&source.files);
-        Report { pack: source.files.dir.name, findings, unchecked_packs: known.unchecked.into_iter().collect() }
+        Report::new(source.files.dir.name, findings, known.unchecked.into_iter().collect())
     }
 }

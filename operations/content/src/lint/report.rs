@@ -9,8 +9,10 @@ use serde::Serialize;
 pub enum Severity {
     /// It can't work.
     Error,
-    /// It may be wrong.
+    /// It runs, but can't do what it says. `--strict` fails on it, so a new check that only advises must be a hint.
     Warning,
+    /// Advice on content that may be right. It fails nothing.
+    Hint,
 }
 
 /// Kind of a finding. Scripts and `# squall: ignore[…]` depend on its name.
@@ -90,14 +92,26 @@ impl fmt::Display for Finding {
 pub struct Report {
     /// Ref of the pack.
     pub pack: String,
-    /// Sorted by file and position.
+    /// Errors and warnings, sorted by file and position.
     pub findings: Vec<Finding>,
+    /// Sorted likewise. They have their own list, because scripts take each of the `findings` for a problem.
+    pub hints: Vec<Finding>,
     /// Dependencies that weren't available, so that references to them weren't checked.
     pub unchecked_packs: Vec<String>,
 }
 
 impl Report {
+    pub fn new(pack: String, all: Vec<Finding>, unchecked_packs: Vec<String>) -> Self {
+        let (hints, findings) = all.into_iter().partition(|finding| finding.severity == Severity::Hint);
+        Self { pack, findings, hints, unchecked_packs }
+    }
+
+    /// Returns the errors and warnings, and then the hints.
+    pub fn all(&self) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().chain(&self.hints)
+    }
+
     pub fn count(&self, severity: Severity) -> usize {
-        self.findings.iter().filter(|finding| finding.severity == severity).count()
+        self.all().filter(|finding| finding.severity == severity).count()
     }
 }

@@ -86,7 +86,7 @@ pub fn check_call(call: &Call, known: &Known, findings: &mut Findings) {
             let message = format!(
                 "An approval's \"route\" is only a label for rules. To send approvals through {route}, add \"approval\" to its events."
             );
-            findings.warning(Code::IgnoredValue, call.input_place.at("route"), message);
+            findings.hint(Code::IgnoredValue, call.input_place.at("route"), message);
         }
         _ => {}
     }

@@ -25,7 +25,7 @@ pub fn check(definition: &Definition, file: &Place, known: &Known, findings: &mu
                 action.reference,
                 own.as_secs()
             );
-            findings.warning(Code::IgnoredValue, place.at("timeout"), message);
+            findings.hint(Code::IgnoredValue, place.at("timeout"), message);
         }
         if action.capabilities().place == RunsOn::Ssh
             && action.capabilities().control("hosts").is_some()
@@ -45,7 +45,7 @@ pub fn check(definition: &Definition, file: &Place, known: &Known, findings: &mu
                 let message = format!(
                     "No task waits for this approval: \"{other}\" starts at once. Tasks run in parallel unless \"next\" connects them."
                 );
-                findings.warning(Code::IgnoredResponse, place, message);
+                findings.hint(Code::IgnoredResponse, place, message);
             }
         }
     }

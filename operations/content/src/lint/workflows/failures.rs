@@ -37,7 +37,7 @@ pub fn check_cleanup(definition: &Definition, file: &Place, findings: &mut Findi
             let message = format!(
                 "This cleanup task can't run if the workflow fails before it has published \"{variable}\". Give the variable a default in \"vars\"."
             );
-            findings.warning(Code::BlockedCleanup, file.at("tasks").at(name).word(variable), message);
+            findings.hint(Code::BlockedCleanup, file.at("tasks").at(name).word(variable), message);
         }
     }
 }
@@ -54,7 +54,7 @@ pub fn check_limits(definition: &Definition, file: &Place, findings: &mut Findin
             && with.concurrency.as_ref().is_some_and(|count| *count != 1)
         {
             let message = "After an item has failed, timing decides whether the remaining ones run. To stop them, set \"max_failures: 0\".";
-            findings.warning(Code::MissingLimit, place.at("with"), message);
+            findings.hint(Code::MissingLimit, place.at("with"), message);
         }
         let has_limit = task.input.is_string()
             || task.input.get("ttl").is_some()
@@ -62,7 +62,7 @@ pub fn check_limits(definition: &Definition, file: &Place, findings: &mut Findin
             || definition.timeout.is_some();
         if task.action.as_deref() == Some("core.ask") && !has_limit {
             let message = "Without \"ttl\", this inquiry expires only if the nodes set purge_inquiries. Set \"ttl\", or 0 to wait forever.";
-            findings.warning(Code::MissingLimit, place, message);
+            findings.hint(Code::MissingLimit, place, message);
         }
     }
 }

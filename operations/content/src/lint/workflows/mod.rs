@@ -213,7 +213,10 @@ pub fn workflow_warnings(text: &str, behavior: PackBehavior) -> Vec<WorkflowFaul
             shell::check_inputs(&workflow, texts.map(|(name, _)| name.clone()).collect(), findings);
         });
         let outline = Outline::new(text);
-        let entries = findings.into_entries().filter(|entry| entry.locate(&outline).is_some());
+        // Clients fail on every fault that they get, so hints are left out.
+        let entries = findings
+            .into_entries()
+            .filter(|entry| entry.severity != Severity::Hint && entry.locate(&outline).is_some());
         let faults = entries.map(|entry| WorkflowFault {
             spec_path: Some(entry.place.path),
             severity: Some(WorkflowFaultSeverity::Warning),
