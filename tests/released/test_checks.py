@@ -76,6 +76,12 @@ class Verdict(unittest.TestCase):
     def test_an_exception_needs_a_reason(self) -> None:
         self.assertRaises(ValueError, read_exceptions, "[e2e a]\nfails with = 403", "e2e")
 
+    def test_an_exception_that_any_hang_would_match_is_rejected(self) -> None:
+        for text in ("not within 60s: execution", "timed out", "TIMEOUT", "got 403\n  deadline has elapsed"):
+            with self.subTest(text), self.assertRaisesRegex(ValueError, "accepts any timeout"):
+                read_exceptions(f"[e2e a]\nfails with = {text}\ncorrects = A hole.", "e2e")
+        self.assertIn("a", read_exceptions("[e2e a]\nfails with = timed out, but is held by a freeze\ncorrects = A hole.", "e2e"))
+
 
 class UnchangedTest(unittest.TestCase):
     def test_part_is_left_out_only_if_its_tests_are_the_same(self) -> None:

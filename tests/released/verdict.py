@@ -8,6 +8,8 @@ from configparser import ConfigParser
 from pathlib import Path
 from xml.etree import ElementTree
 
+from timeouts import accepts_any_timeout
+
 EXCEPTIONS = Path(__file__).with_name("exceptions.ini")
 PARTS = ("e2e", "sdk", "openapi")
 
@@ -22,6 +24,8 @@ def read_exceptions(text: str, part: str) -> dict[str, str]:
         entry = parser[section]
         if owner not in PARTS or not entry.get("fails with") or not entry.get("corrects"):
             raise ValueError(f"[{section}] must begin with one of {PARTS}, and have `fails with` and `corrects`")
+        if any(map(accepts_any_timeout, entry["fails with"].splitlines())):
+            raise ValueError(f"[{section}] accepts any timeout")
         if owner == part:
             exceptions[test] = entry["fails with"]
     return exceptions
@@ -48,7 +52,7 @@ def problems(results: dict[str, str | None], exceptions: dict[str, str], is_part
             found += [] if is_partial else [f"excepted, but didn't run: {name}"]
         elif (output := results[name]) is None:
             found.append(f"excepted, but passes: {name}")
-        elif not any(line in output for line in expected.strip().splitlines()):
+        elif not any(line in output for line in expected.splitlines() if line):
             found.append(f"excepted, but fails in another way: {name}")
     return found
 
