@@ -12,11 +12,7 @@ cd "$(dirname "$0")/.."
 . scripts/last-release.sh
 START_TIMEOUT=60
 
-unpack
-if ! [ -x "$former/squall" ] || ! [ -x "$former/st2" ]; then
-    in_release scripts/build-web.sh
-    in_release scripts/build-debug.sh
-fi
+build_programs
 scripts/build-web.sh
 scripts/build-debug.sh --quiet
 

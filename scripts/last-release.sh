@@ -1,10 +1,16 @@
 # shellcheck shell=bash disable=SC2034
-# Sourced, after scripts/cargo.sh, by the scripts that use the last release.
+# Sourced, after scripts/cargo.sh, by the scripts that use the last release, or an earlier one.
 release=3bf6bc31
-# The release has a target directory of its own, or its programs would replace today's.
-released=$CARGO_TARGET_DIR/released-$release
-tree=$released/tree
-former=$released/target/debug
+
+# Makes the variables and functions here refer to a release.
+select_release() { # commit
+    release=$1
+    # The release has a target directory of its own, or its programs would replace today's.
+    released=$CARGO_TARGET_DIR/released-$release
+    tree=$released/tree
+    former=$released/target/debug
+}
+select_release $release
 
 unpack() {
     [ ! -d "$tree" ] || return 0
@@ -13,7 +19,7 @@ unpack() {
         exit 1
     fi
     mkdir -p "$tree.partial"
-    git archive $release | tar -x -C "$tree.partial"
+    git archive "$release" | tar -x -C "$tree.partial"
     mv "$tree.partial" "$tree"
 }
 
@@ -22,3 +28,11 @@ in_release() (
     export CARGO_BUILD_BUILD_DIR=$CARGO_TARGET_DIR CARGO_INCREMENTAL=0
     cd "$tree" && CARGO_TARGET_DIR=$released/target "$@"
 )
+
+# Puts the release's `squall` and `st2` into $former, unless they are there.
+build_programs() {
+    unpack
+    ! [ -x "$former/squall" ] || ! [ -x "$former/st2" ] || return 0
+    in_release scripts/build-web.sh
+    in_release scripts/build-debug.sh
+}
