@@ -1,0 +1,1 @@
+"""Ordinary usage, recorded from the releases and compared with today's programs. See README.md."""
