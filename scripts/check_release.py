@@ -54,8 +54,8 @@ def changelog_problems(root: Path, version: str) -> Iterator[str]:
         return
     if [*map(int, version.split("."))] <= [*map(int, last[1].split("."))]:
         yield f"Cargo.toml: {version} isn't newer than the last release, {last[1]}"
-    if (compared := read_field(root / "scripts/test-released.sh", "release")) != last[2]:
-        yield f"scripts/test-released.sh compares with {compared}, but the last release in CHANGELOG.md is {last[2]}"
+    if (compared := read_field(root / "scripts/last-release.sh", "release")) != last[2]:
+        yield f"scripts/last-release.sh compares with {compared}, but the last release in CHANGELOG.md is {last[2]}"
 
 
 def git_problems(root: Path, version: str, tag: str) -> Iterator[str]:

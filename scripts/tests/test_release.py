@@ -5,7 +5,7 @@ from __future__ import annotations
 import unittest
 
 from bill_of_materials import crates, npm_packages
-from check_release import ROOT, find_problems, read_version, version_problems
+from check_release import ROOT, changelog_problems, find_problems, read_version, version_problems
 from trees import directory, git, repository
 
 CHART = "deploy/helm/squall/Chart.yaml"
@@ -15,13 +15,16 @@ READY = {
     CHART: 'version: 1.10.0\nappVersion: "1.10.0"\n',
     "deploy/ansible/galaxy.yml": "version: 1.10.0\n",
     "CHANGELOG.md": "# Changelog\n\n## 1.10.0\n\n### Rules\n\n* A change.\n\n## Releases\n\n| 1.9.0 | `abc123` | 8 |\n",
-    "scripts/test-released.sh": "release=abc123\n",
+    "scripts/last-release.sh": "release=abc123\n",
 }
 
 
 class ReleaseTest(unittest.TestCase):
     def test_versions_in_this_repository_agree(self) -> None:
         self.assertEqual(list(version_problems(ROOT, read_version(ROOT))), [])
+
+    def test_this_repository_compares_with_its_last_release(self) -> None:
+        self.assertEqual([problem for problem in changelog_problems(ROOT, read_version(ROOT)) if "compares" in problem], [])
 
     def test_each_mistake_in_a_file_is_reported_once(self) -> None:
         for name, right, wrong, message in [
@@ -34,7 +37,7 @@ class ReleaseTest(unittest.TestCase):
             ("CHANGELOG.md", "* A change.", "", "no changes"),
             ("CHANGELOG.md", "1.9.0", "1.10.0", "isn't newer"),
             ("CHANGELOG.md", "Releases", "History", "is missing"),
-            ("scripts/test-released.sh", "abc123", "def456", "compares with def456"),
+            ("scripts/last-release.sh", "abc123", "def456", "compares with def456"),
         ]:
             with self.subTest(message), repository(READY | {name: READY[name].replace(right, wrong)}) as root:
                 [problem] = find_problems(root)
