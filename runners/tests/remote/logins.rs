@@ -96,6 +96,7 @@ async fn host_certificates_need_their_authority_name_and_time() {
         ("other", ["-h", "-n", "127.0.0.1"], "isn't signed by an authority"),
         ("ca", ["-h", "-V", "-2d:-1d"], "has expired"),
         ("ca", ["-q", "-n", "127.0.0.1"], "is a user's certificate"),
+        ("ca", ["-h", "-V", "-1d:+1d"], "has no principals"),
         ("ca", ["-h", "-n", "web"], "isn't valid for the name 127.0.0.1"),
     ] {
         sign(&at(signer), &at("host"), &arguments);

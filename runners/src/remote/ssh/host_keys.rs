@@ -59,6 +59,8 @@ pub enum CertificateError {
     Unsuitable,
     #[error("isn't valid for the name {0}")]
     OtherName(String),
+    #[error("has no principals. Sign the host's key again with: ssh-keygen -h -n {0}")]
+    Unnamed(String),
 }
 
 /// Checks keys against files in the format of OpenSSH's `known_hosts`. Clones share the indexes of the files.
@@ -221,9 +223,12 @@ impl HostVerifier {
         if !certificate.cert_type().is_host() || !certificate.critical_options().is_empty() {
             return Err(CertificateError::Unsuitable);
         }
-        // A certificate without names is valid for all hosts of its authority.
+        // It would let one host pose as all others of its authority.
         let names = certificate.valid_principals();
-        if !names.is_empty() && !matches_patterns(&self.principal, names.iter().map(String::as_str)) {
+        if names.is_empty() {
+            return Err(CertificateError::Unnamed(self.principal.clone()));
+        }
+        if !matches_patterns(&self.principal, names.iter().map(String::as_str)) {
             return Err(CertificateError::OtherName(self.principal.clone()));
         }
         Ok(())
