@@ -136,8 +136,11 @@ impl Handler for ListKeys {
         ctx.note_permitted(Permission::KeyValuePairList);
         let decrypt = query.decrypt;
         // Single keys are less strict: whoever may see one may see its value.
-        if decrypt && scopes.contains(&Scope::System) && !ctx.identity.is_admin() {
+        if decrypt && scopes.contains(&Scope::System) && !ctx.identity.grants.is_admin() {
             return Err(ApiError::forbidden("Decrypt option requires administrator access"));
+        }
+        if decrypt && !is_own {
+            require_usable(&ctx.identity, Permission::KeyValuePairView)?;
         }
         let ids = query::ids("id", query.id.as_deref().unwrap_or_default())?;
         let max = ctx.gateway.options.limits.max_rows;

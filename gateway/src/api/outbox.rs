@@ -57,7 +57,7 @@ async fn find_own(ctx: &RequestContext) -> Result<Versioned<OutboxMessage>> {
 
 /// Returns `None` if the caller may not see the message.
 fn view(ctx: &RequestContext, message: OutboxMessage) -> Option<UnsentMessage> {
-    let can = |permission, target| ctx.identity.is_admin() || ctx.identity.grants.can_on(permission, &target);
+    let can = |permission, target| ctx.identity.grants.can_on(permission, &target);
     if !message.pack().map_or(ctx.identity.is_admin(), |pack| can(Permission::PackView, Target::pack(pack))) {
         return None;
     }

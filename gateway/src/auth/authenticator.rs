@@ -118,7 +118,7 @@ impl Authenticator {
         let now = self.options.services.now();
         let mut identity = self.lookup(&credential, now).await?;
         identity.location = Some(location);
-        if identity.is_admin() {
+        if identity.grants.is_admin() {
             // The token of an operator has all permissions, whatever the user's roles are.
             return Ok((identity, None));
         }

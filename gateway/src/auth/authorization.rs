@@ -91,6 +91,16 @@ pub fn require_usable(identity: &Identity, permission: Permission) -> Result<()>
     Err(ApiError::forbidden(fault).permission(permission))
 }
 
+/// Returns 403 if the caller's token is limited. No permission covers ending sessions, even those of its own user.
+pub fn require_right_to_sign_out(identity: &Identity) -> Result<()> {
+    if identity.permissions.is_some() {
+        return Err(ApiError::forbidden(
+            "The token of this action is limited to some permissions, and can't end sessions.",
+        ));
+    }
+    Ok(())
+}
+
 /// Returns 403 unless the caller has a global permission.
 pub fn require_global(identity: &Identity, permission: Permission) -> Result<()> {
     require_usable(identity, permission)?;
@@ -135,7 +145,7 @@ pub async fn check(services: &Services, identity: &Identity, permission: Permiss
     let is_icon = permission == Permission::PackView && params.get("path") == "icon.png";
     // The handler limits this list to the caller's actions.
     let is_shared_list = permission == Permission::InquiryList && identity.grants.has_shares();
-    if is_icon || is_shared_list || identity.grants.is_admin() {
+    if is_icon || is_shared_list || identity.is_admin_for(permission) {
         return Ok(());
     }
     let Some(text) = params.first().filter(|_| !is_enough(&identity.grants, permission)) else {

@@ -149,7 +149,13 @@ impl Identity {
         (self.isolated || is_team_member || has_only_shares).then_some(&self.user)
     }
 
+    /// Returns `true` if the caller may do what only administrators may. A token with limited permissions never may.
     pub fn is_admin(&self) -> bool {
-        self.grants.is_admin()
+        self.permissions.is_none() && self.grants.is_admin()
+    }
+
+    /// Returns `true` if the caller has the permission on every resource, as an administrator.
+    pub fn is_admin_for(&self, permission: Permission) -> bool {
+        self.can_use(permission) && self.grants.is_admin()
     }
 }

@@ -5,6 +5,7 @@ use api::tokens::{RevokeToken, RevokeUserTokens, RevokedTokens};
 use model::{Id, Resource, Token, User};
 use store::{Batch, Condition, Query as Find, StoreError, StoreExt};
 
+use super::authorization::require_right_to_sign_out;
 use super::tokens;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
 use crate::routes::routes_of;
@@ -36,6 +37,7 @@ impl Handler for RevokeUserTokens {
 
     /// Ends the sessions of both browsers and programs.
     async fn handle(self, ctx: RequestContext) -> Result<Response<RevokedTokens>> {
+        require_right_to_sign_out(&ctx.identity)?;
         let user = self.name;
         if user != ctx.identity.user && !ctx.identity.is_admin() {
             return Err(ApiError::forbidden("Administrator access required to end other users' sessions"));

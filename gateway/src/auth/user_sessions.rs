@@ -6,6 +6,7 @@ use model::{Token, Versioned};
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::authenticator::session_token;
+use super::authorization::require_right_to_sign_out;
 use super::session::{SESSION_MARK, signed_in_at};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
 use crate::lookup;
@@ -52,6 +53,7 @@ impl Handler for DeleteUserSession {
     const SPEC: Spec = Spec::new("End a session.", RouteAccess::Login);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        require_right_to_sign_out(&ctx.identity)?;
         require_access(&ctx, &self.name)?;
         let found = lookup::by_id::<Token>(ctx.services(), &self.id).await?.filter(|token| token.user == self.name);
         ctx.delete(found.ok_or_else(|| ApiError::unknown_id(&self.id))?).await

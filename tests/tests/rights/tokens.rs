@@ -51,7 +51,15 @@ class Count(Action):
         keys = self.action_service
         keys.set_value('n', self.config['step'], encrypt=True)
         own = [keys.get_value('n', decrypt=True), len(keys.list_values()), keys.delete_value('n')]
-        return own + [keys.get_value(name, local=False) for name in ['ops.token', 'db.Count:n']]
+        return own + [refusal(call, name) for call, name in [
+            (keys.get_value, 'ops.token'), (keys.get_value, 'db.Count:n'), (keys.delete_value, 'ops.token')
+        ]]
+
+def refusal(call, name):
+    try:
+        return call(name, local=False)
+    except Exception as error:
+        return str(error).rpartition('permissions: ')[2]
 ";
 
 #[tokio::test(flavor = "multi_thread")]
@@ -83,8 +91,8 @@ async fn new_pack_works_with_its_own_keys_and_nothing_more() -> Result<()> {
     }
     for user in [&site.admin, &site.ana] {
         let counted = site.outcome(user, "ops.count", json!({})).await?;
-        assert_eq!(counted["result"], json!(["one", 1, true, null, null]), "{counted}");
-        assert_has(&counted["stderr"], "permissions: [own_keys, key_value_pair_view]");
+        let [view, delete] = ["view", "delete"].map(|verb| format!("[own_keys, key_value_pair_{verb}]"));
+        assert_eq!(counted["result"], json!(["one", 1, true, view, view, delete]), "{counted}");
     }
     for action in ["ops.remote", "ops.there"] {
         assert_has(site.outcome(&site.admin, action, json!({})).await?, "token:none");
@@ -166,5 +174,41 @@ async fn other_actions_cannot_read_a_playbooks_secrets() -> Result<()> {
     assert_eq!(spied["stderr"].to_string().matches("Permission denied").count(), 3, "{spied}");
     let ended = site.admin.finished(&playbook, TEST_TIMEOUT).await;
     assert_eq!(ended["status"], "succeeded", "{}", ended["result"]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn limited_token_of_an_administrator_has_only_its_permissions() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    let permissions = "permissions: [own_keys, execution_view, action_execute, key_value_pair_list]\n";
+    site.write("ops/pack.yaml", e2e::repo::manifest("ops", "1.0.0", permissions))?;
+    site.action("take", "noop", "", json!({"pin": {"type": "string", "secret": true}}))?;
+    site.action("call", "local-shell-cmd", "", json!({}))?;
+    for line in ["pack install ./ops", "key set --encrypt pin hunter2", "rbac assign ana observer"] {
+        site.st2(line)?;
+    }
+    let secret = site.admin.run("ops.take", json!({"pin": "hunter2"})).await?;
+    let auth = "ST2_ACTION_API_URL=${ST2_ACTION_API_URL%/api/*}/auth/v1; api";
+    let requests = [
+        (format!("{auth} DELETE /users/ana/tokens"), "403"),
+        (format!("{auth} DELETE /users/st2admin/tokens"), "403"),
+        ("api GET /users/ana/sessions".to_owned(), "403"),
+        (format!("api GET /executions/{secret}?show_secrets=true"), "200"),
+        ("api GET /rbac/role_assignments?user=ana".to_owned(), "[] 200"),
+        ("api GET /keys?limit=-1".to_owned(), "200"),
+        ("api GET /keys?decrypt=true".to_owned(), "403"),
+        (r#"api PUT /keys/ops.A:n '{"name": "ops.A:n", "value": "00", "encrypted": true}'"#.to_owned(), "403"),
+        (r#"api POST /executions '{"action": "core.noop"}'"#.to_owned(), "201"),
+        (r#"api POST /executions '{"action": "core.noop", "user": "ana"}'"#.to_owned(), "403"),
+    ];
+    let script = Vec::from_iter(requests.iter().map(|(request, _)| format!("({request})"))).join("\n");
+    let cmd = format!("{API}{{\n{script}\n}} >{}", site.path("responses"));
+    site.outcome(&site.admin, "ops.call", json!({"cmd": cmd})).await?;
+    let responses = file(&site, "responses").await;
+    assert_eq!(responses.lines().count(), requests.len(), "{responses}");
+    for ((request, expected), response) in requests.iter().zip(responses.lines()) {
+        assert!(response.ends_with(expected) && !response.contains("hunter2"), "{request}: {response}");
+    }
+    site.ana.get("/v1/user").await?;
     Ok(())
 }

@@ -83,7 +83,7 @@ impl From<DataFile> for FileChange {
 
 /// Returns 403 if this action writes or names files that belong to others and that the caller may not modify.
 async fn require_files(ctx: &RequestContext, action: &Action, files: &[FileChange]) -> Result<()> {
-    if ctx.identity.is_admin() {
+    if ctx.identity.is_admin_for(Permission::ActionModify) {
         return Ok(());
     }
     let ownership = Ownership::read(ctx, &action.pack).await?;

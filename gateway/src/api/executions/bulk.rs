@@ -208,7 +208,8 @@ impl Handler for GetBulkOperation {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<api::executions::BulkOperation>> {
         // The audit log names the operation to those who read it.
-        let operation = find_operation(&ctx, &self.id, ctx.identity.grants.can(Permission::AuditView)).await?;
+        let sees_all = ctx.identity.can_use(Permission::AuditView) && ctx.identity.grants.can(Permission::AuditView);
+        let operation = find_operation(&ctx, &self.id, sees_all).await?;
         Response::json(&operation.doc.into())
     }
 }
@@ -217,7 +218,8 @@ impl Handler for StopBulkOperation {
     const SPEC: Spec = Spec::requires("Stop a bulk change.", Permission::ExecutionList);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<api::executions::BulkOperation>> {
-        let mut operation = find_operation(&ctx, &self.id, ctx.identity.is_admin()).await?;
+        let mut operation =
+            find_operation(&ctx, &self.id, ctx.identity.is_admin_for(Permission::ExecutionStop)).await?;
         operation.doc.end(ctx.services().now());
         let ended = ctx.services().store.update(operation).await?;
         Response::json(&ended.doc.into())

@@ -22,20 +22,17 @@ pub(crate) async fn require_action(ctx: &RequestContext, reference: &str) -> Res
     outcome
 }
 
+/// Returns the requester of a change for which the caller's token has the permission. Only the user's roles count.
 pub(crate) fn requester(ctx: &RequestContext) -> Requester {
-    if ctx.identity.is_admin() { Requester::Administrator } else { Requester::User(ctx.identity.user.clone()) }
+    if ctx.identity.grants.is_admin() { Requester::Administrator } else { Requester::User(ctx.identity.user.clone()) }
 }
 
-/// With RBAC, sets the context's user to the one whose permissions were checked, and adds that user's roles. A caller
+/// Sets the context's user to the one whose permissions were checked, and with RBAC adds that user's roles. A caller
 /// who may not act for the user in `api_user` can't read that user's datastore keys either.
 pub(crate) async fn settle_user(ctx: &RequestContext, user: &str, context: &mut ExecutionContext) -> Result<()> {
     // What an action starts can't do more than the action itself.
     if let Some(permissions) = &ctx.identity.permissions {
         context.permissions.set(permissions.to_vec());
-    }
-    let access = &ctx.gateway.options.auth.access;
-    if !access.enabled() {
-        return Ok(());
     }
     if !ctx.identity.is_admin() {
         context.user.set(user);
@@ -47,6 +44,10 @@ pub(crate) async fn settle_user(ctx: &RequestContext, user: &str, context: &mut 
         if speaks_for.is_some() && !ctx.gateway.authenticator.can_act_for_others(&ctx.identity).await? {
             context.server.key_user.set(user);
         }
+    }
+    let access = &ctx.gateway.options.auth.access;
+    if !access.enabled() {
+        return Ok(());
     }
     let grants = access.grants(context.user.as_deref().unwrap_or(user)).await?;
     let roles: Vec<String> = grants.roles().map(str::to_owned).collect();

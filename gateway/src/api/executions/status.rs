@@ -128,7 +128,7 @@ pub(crate) fn control_request<'a>(
 /// Returns 403 if the success or result of this execution may stand for a person's decision, unless the caller is an
 /// administrator. Any nested workflow counts, because it may not have reached its approval yet.
 fn require_right_to_decide(ctx: &RequestContext, execution: &Execution) -> Result<()> {
-    if ctx.identity.is_admin() && ctx.identity.permissions.is_none() {
+    if ctx.identity.is_admin() {
         return Ok(());
     }
     if executions::wait::inquiry::is_inquiry(execution) {

@@ -129,7 +129,7 @@ async fn stored(ctx: &RequestContext, id: Id) -> Result<TriggerInstance> {
 pub async fn can_re_emit(ctx: &RequestContext, id: &str) -> Result<bool> {
     let (services, identity) = (ctx.services(), &ctx.identity);
     if identity.permissions.is_some() || identity.is_admin() {
-        return Ok(identity.permissions.is_none());
+        return Ok(identity.is_admin());
     }
     let Some(instance) = lookup::by_id::<TriggerInstance>(services, id).await? else { return Ok(false) };
     let Some(trigger) = services.catalog.trigger(&instance.trigger).await? else { return Ok(false) };
