@@ -2,6 +2,7 @@
 
 use api::hosts::{EndMaintenance, Host, NewMaintenance, StartMaintenance};
 use auth::Permission;
+use http::StatusCode;
 use model::ConfigDuration;
 use model::host::Maintenance;
 
@@ -9,8 +10,35 @@ use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
 
 const MAX_REASON_CHARS: usize = 256;
 
+/// Returns the host's maintenance if the caller may neither end nor replace it, because an administrator has started it.
+pub(super) async fn protected<'a>(ctx: &RequestContext, host: &'a Host) -> Result<Option<&'a Maintenance>> {
+    let current = host.maintenance_at(ctx.services().now());
+    let Some(current) = current.filter(|_| !ctx.identity.is_admin_for(Permission::HostMaintain)) else {
+        return Ok(None);
+    };
+    let is_by_admin = ctx.gateway.options.auth.access.grants(&current.user).await?.is_admin();
+    Ok(is_by_admin.then_some(current))
+}
+
 async fn set(ctx: &RequestContext, name: &str, maintenance: Option<Maintenance>) -> Result<Response<Host>> {
-    let host = domain::hosts::change(ctx.services(), name, &|host| host.maintenance.clone_from(&maintenance)).await?;
+    let checked = domain::hosts::read(ctx.services(), name).await?.doc;
+    if let Some(Maintenance { user, .. }) = protected(ctx, &checked).await? {
+        return Err(ApiError::forbidden(format!(
+            "The administrator \"{user}\" has put host \"{}\" into maintenance. Only an administrator can end or change it.",
+            checked.name
+        )));
+    }
+    let is_admin = ctx.identity.is_admin_for(Permission::HostMaintain);
+    let edit = |host: &mut Host| {
+        if is_admin || host.maintenance == checked.maintenance {
+            host.maintenance.clone_from(&maintenance);
+        }
+    };
+    let host = domain::hosts::change(ctx.services(), name, &edit).await?;
+    if host.maintenance != maintenance {
+        let fault = "The host's maintenance was changed by another request at the same time.";
+        return Err(ApiError::new(StatusCode::CONFLICT, fault));
+    }
     ctx.publish_change::<Host>(host.id);
     Response::json(&host)
 }

@@ -92,7 +92,8 @@ impl Handler for GetHost {
         let host = hosts::read(services, &self.name).await?;
         let details = HostDetails {
             access: if services.rbac.is_on() { Some(access(services, &host).await?) } else { None },
-            can_maintain: can(&ctx, Permission::HostMaintain, &host),
+            can_maintain: can(&ctx, Permission::HostMaintain, &host)
+                && maintenance::protected(&ctx, &host).await?.is_none(),
             can_test: can_test(&ctx, &host),
             host: show(&ctx, host.doc.clone()),
         };

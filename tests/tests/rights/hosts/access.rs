@@ -71,5 +71,16 @@ async fn a_team_has_hosts_for_its_actions_but_not_for_its_members() -> Result<()
         fleet.output(fleet.ana.st2(fleet.dir.path()), line)?;
     }
     assert_has(fleet.st2("host get web1")?, "actions of team ops (ana)");
+
+    let as_ana = |line| fleet.output(fleet.ana.st2(fleet.dir.path()), line);
+    as_ana("host maintenance web1 --end")?;
+    fleet.st2("host maintenance web1 --reason audit")?;
+    for line in ["host maintenance web1 --end", "host maintenance web1 --reason mine --for 1s"] {
+        assert_has(as_ana(line).unwrap_err(), "Only an administrator can end or change it.");
+    }
+    let host = fleet.ana.get("/v1/hosts/web1").await?;
+    assert_eq!((&host["maintenance"]["reason"], &host["can_maintain"]), (&json!("audit"), &json!(false)));
+    fleet.st2("host maintenance web1 --end")?;
+    as_ana("host maintenance web1 --reason disk")?;
     Ok(())
 }
