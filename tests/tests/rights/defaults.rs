@@ -172,6 +172,9 @@ async fn approval_that_was_saved_on_the_node_stays_with_its_action() -> Result<(
         assert_has(site.st2(command)?, "keeps files that were added");
         site.admin.get("/v1/policies/ops.two").await?;
     }
+    let restored = site.admin.call(Method::PUT, "/v1/packs/ops/files", Some(&json!({"revision": first}))).await?;
+    assert!(restored.status == 200 && !restored.text.contains("loses edits"), "{}", restored.text);
+    site.admin.get("/v1/policies/ops.two").await?;
     std::fs::remove_file(site.path("ops/actions/pay.yaml"))?;
     site.st2("pack install ./ops")?;
     assert_eq!(site.admin.get("/v1/policies?pack=ops").await?, json!([]));

@@ -94,13 +94,10 @@ async fn change_revision(
     let only = former.is_none().then(|| with_named(paths.clone(), changes));
     let known = problems(ctx, pack, draft.directory(), only.as_ref()).await;
     if let Some(former) = former {
-        draft.restore(services, former).await?;
+        let differing = draft.restore(services, former).await?;
         paths = changes::real_paths(draft.directory(), changes).await?;
-    }
-    if let Some((replaced, former)) = replaced.zip(former) {
-        let (edits, differing) =
-            (drift::of_pack(services, pack).await?, drift::between(services, replaced, former).await?);
-        warnings.extend(plan::overwritten_edits(pack, replaced, &edits, &differing));
+        let edits = drift::of_pack(services, pack).await?;
+        warnings.extend(replaced.and_then(|replaced| plan::overwritten_edits(pack, replaced, &edits, &differing)));
     }
     changes::apply(draft.directory(), changes).await?;
     refuse_new(&known, problems(ctx, pack, draft.directory(), only.as_ref()).await)?;

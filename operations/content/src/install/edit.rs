@@ -10,6 +10,7 @@ use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use api::packs::ChangedFile;
 use domain::Services;
 use model::{Id, PackDeployment, RevisionCause, RevisionOrigin};
 use store::{Batch, StoreError};
@@ -17,15 +18,16 @@ use store::{Batch, StoreError};
 use super::change::{Base, Change, NewRevision};
 use super::planning::drift;
 use super::source::resolution;
-use crate::error::{InstallError, Result};
-use crate::pack_dir;
+use crate::error::{InstallError, Result, blocking};
+use crate::pack_dir::{self, PackDir};
+use crate::registration::pack_registration::PackRegistration;
 use crate::registration::register::{RegisterOptions, RegisterRequest, RegistrationCounts};
 use crate::revisions::activation::{Obstacle, SHIPPED};
 use crate::revisions::bundle::{Entry, Tree};
 use crate::revisions::draft::Draft;
 use crate::revisions::expiry::sweep;
 use crate::revisions::pack_path::{PackPath, TURN, Turn};
-use crate::revisions::{activation, bundle};
+use crate::revisions::{activation, bundle, differences};
 
 /// Copies the files of a pack.
 pub async fn copy(services: &Services, pack: &str, directory: PathBuf) -> Result<Draft> {
@@ -119,15 +121,26 @@ impl PackEdit {
         self.files.path()
     }
 
-    /// Replaces all files by those of a former revision.
-    pub async fn restore(&mut self, services: &Services, content: Id) -> Result<()> {
+    /// Replaces all files by those of a former revision, and keeps the approvals that a rollback keeps. Returns the files
+    /// that differ from the current revision.
+    pub async fn restore(&mut self, services: &Services, content: Id) -> Result<Vec<ChangedFile>> {
         let former = resolution::former(services, &self.pack, &content.to_string()).await?;
         let bytes = drift::stored(services, content).await?;
         let path = PackPath::new(&services.settings, &self.pack);
         let unpack = move |path: &PackPath| path.restore_files(&bytes).and_then(|()| Ok((path.draft(&bytes)?, bytes)));
-        (self.files, self.base) = path.blocking(unpack).await?;
-        (self.source, self.origin) = (former.shown, former.origin);
-        Ok(())
+        let (files, mut restored) = path.blocking(unpack).await?;
+        (self.files, self.source, self.origin) = (files, former.shown, former.origin);
+        let dir = PackDir { name: self.pack.clone(), path: self.directory().to_owned() };
+        let registration = Box::pin(PackRegistration::read(services, dir, None)).await?;
+        if let Some(with_approvals) = Box::pin(drift::carry_over(&registration, &restored, true)).await? {
+            restored = with_approvals;
+            self.origin.published.get_or_insert(content);
+        }
+        let current = std::mem::take(&mut self.base);
+        let compare = move || Ok((differences::between(&Tree::parse(&current)?, &Tree::parse(&restored)?), restored));
+        let (differing, restored) = blocking(compare).await?;
+        self.base = restored;
+        Ok(differing)
     }
 
     /// Returns the revision that is edited; `None` for a pack that came with the program.
