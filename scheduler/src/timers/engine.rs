@@ -9,7 +9,7 @@ use domain::Services;
 use domain::cluster::duty::{fence, run_while_leased};
 use domain::rules::stopped_timers;
 use domain::triggers::pending_instance;
-use model::trigger::timer::{CatchUp, Schedule, TYPES, TimerCursor};
+use model::trigger::timer::{CatchUp, Schedule, TYPES, TimerCursor, tick_id};
 use model::{Duty, Id, Lease, Object, Resource, Safeguard, Timestamp, Trigger, TriggerInstance, Versioned};
 use store::{Batch, Condition, Fence, Query, StoreError, StoreExt, WriteOutcome};
 use tokio::sync::watch;
@@ -371,9 +371,4 @@ pub(super) fn instance(services: &Services, tick: &Tick, now: Timestamp) -> Trig
     trace.insert("trace_tag".to_owned(), tick.timer.trace_tag.as_ref().into());
     let payload = model::trigger::timer::payload(now);
     pending_instance(services, id, &tick.timer.reference, payload, tick.at, Some(trace))
-}
-
-/// Returns the id of the trigger instance that a timer has for a scheduled time.
-pub(crate) fn tick_id(timer: Id, at: Timestamp) -> Id {
-    Id::derive("timer-tick", at, &[&timer.to_string(), &at.as_micros().to_string()])
 }

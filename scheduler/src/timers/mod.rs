@@ -9,5 +9,4 @@ mod engine;
 mod stats;
 
 pub use engine::run_timers;
-pub(crate) use engine::tick_id;
 pub use stats::{TimerLateness, TimerStats};

@@ -41,6 +41,15 @@ impl TriggeredBy {
         }
         self.trigger_instance.parse().ok().map(|event: Event| event.occurrence_time)
     }
+
+    /// Returns the ref of the event's trigger, without parsing its payload.
+    pub fn trigger_ref(&self) -> Option<String> {
+        #[derive(Deserialize)]
+        struct Event {
+            trigger: String,
+        }
+        self.trigger_instance.parse().ok().map(|event: Event| event.trigger)
+    }
 }
 
 /// A [`RuleKey`](crate::RuleKey), and the execution that it follows.

@@ -10,6 +10,7 @@ use domain::{DomainError, Services};
 use futures::future::BoxFuture;
 use model::rule::schedule::{TickOutcome, TickRecord};
 use model::trigger::timer::Schedule;
+use model::trigger::timer::tick_id;
 use model::{
     EnforcementStatus, Execution, Id, InstanceStatus, Rule, RuleEnforcement, Status, Timestamp, Trigger,
     TriggerInstance,
@@ -20,7 +21,6 @@ use super::read;
 use crate::Result;
 use crate::rules::enforce::enforcement_id;
 use crate::rules::reports::one_line;
-use crate::timers::tick_id;
 
 /// Age from which a tick without a trigger instance counts as missed.
 const FIRING_GRACE_PERIOD: Duration = Duration::from_secs(5);

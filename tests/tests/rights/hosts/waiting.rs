@@ -161,3 +161,23 @@ async fn a_step_shows_its_approvers_the_hosts() -> Result<()> {
     assert_has(fleet.st2(&format!("inquiry get {id}"))?, "Hosts (3): the address \"box\", web1, web2");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_step_shows_its_approvers_plain_addresses_that_are_not_secret() -> Result<()> {
+    let Some(site) = crate::rights::Site::start(&[]).await? else { return Ok(()) };
+    site.write("ops/pack.yaml", e2e::repo::manifest("ops", "1.0.0", "edition: 2\n"))?;
+    let parameters = json!({
+        "hosts": {"type": "array", "format": "host"},
+        "gate": {"type": "string", "format": "host", "default": "{{ 'gate' ~ 1 }}"},
+        "vault": {"type": "string", "format": "host", "secret": true},
+    });
+    let steps = json!([{"name": "ask", "approve": {"title": "Go?"}}]);
+    site.write("ops/actions/roll.yaml", json!({"name": "roll", "parameters": parameters, "steps": steps}))?;
+    site.st2("pack install ./ops")?;
+    site.admin.run("ops.roll", json!({"hosts": ["db1", "192.0.2.7"], "vault": "hidden"})).await?;
+    let first = || async { Some(site.admin.get("/v1/inquiries").await.ok()?.get(0)?["id"].as_str()?.to_owned()) };
+    let id = eventually("an approval is open", TEST_TIMEOUT, first).await;
+    let expected = r#"Hosts (3): the address "192.0.2.7", the address "db1", the address "gate1""#;
+    assert_has(site.st2(&format!("inquiry get {id}"))?, expected);
+    Ok(())
+}

@@ -11,6 +11,7 @@ mod cursor;
 mod date;
 mod error;
 mod field;
+mod tick;
 mod words;
 pub(crate) mod zone;
 
@@ -23,6 +24,7 @@ pub use cron::Cron;
 pub use crontab::{CRONTAB, has_long_step, has_reversed_range};
 pub use cursor::TimerCursor;
 pub use error::{CronError, TimerError};
+pub use tick::{is_tick, tick_id};
 pub use zone::{from_parameters as zone_of, local as local_zone};
 
 use crate::resource::Object;

@@ -4,9 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use expr::FetchedKeys;
+use model::execution::hosts::{LABEL_SEPARATOR, host_names};
 use model::execution::{Continuation, UntrustedText};
+use model::host::selection::HostSelection;
 use model::host::selector::Selector;
-use model::{Execution, Id, Object, Policy, ResourceSnapshot};
+use model::trigger::timer;
+use model::{Execution, Id, Object, Policy, ResourceSnapshot, TriggeredBy};
 use serde_json::Value;
 
 use super::changes::can_quote_settings;
@@ -40,15 +43,26 @@ pub(super) async fn find(services: &Services, action: &str) -> Result<Option<Arc
 
 /// Returns the policy of an execution's action, unless the execution is the tick of an exempt schedule.
 pub(super) async fn guarding(services: &Services, execution: &Execution) -> Result<Option<Arc<Policy>>> {
-    let is_timer =
-        |name: &str| model::trigger::timer::TYPES.iter().any(|timer| timer.strip_prefix("core.") == Some(name));
-    let tick = execution.cause.as_ref().filter(|cause| {
-        execution.started_by.is_none() && execution.parent.is_none() && is_timer(&cause.trigger_type_name)
-    });
-    let exempts = |policy: &Policy| {
-        tick.is_some_and(|tick| model::texts(policy.parameters.get(EXEMPT_SCHEDULES)).contains(&tick.rule_ref))
+    let Some(policy) = find(services, &execution.action).await? else { return Ok(None) };
+    let exempt = model::texts(policy.parameters.get(EXEMPT_SCHEDULES));
+    match execution.cause.as_deref().filter(|cause| execution.parent.is_none() && exempt.contains(&cause.rule_ref)) {
+        Some(cause) if Box::pin(is_tick(services, cause)).await? => Ok(None),
+        _ => Ok(Some(policy)),
+    }
+}
+
+/// Returns `true` if a timer has fired the event. Webhooks, sensors and users can send events of its trigger, too.
+async fn is_tick(services: &Services, cause: &TriggeredBy) -> Result<bool> {
+    let timer = match services.catalog.snapshot(cause.trigger).await? {
+        Some(snapshot) => snapshot.body["id"].as_str().and_then(|id| id.parse().ok()),
+        // The first execution of a trigger stores its snapshot.
+        None => match cause.trigger_ref() {
+            Some(reference) => services.catalog.trigger(&reference).await?.map(|trigger| trigger.id),
+            None => None,
+        },
     };
-    Ok(find(services, &execution.action).await?.filter(|policy| !exempts(policy)))
+    let event = timer.zip(cause.occurrence_time());
+    Ok(event.is_some_and(|(id, at)| timer::is_tick(id, cause.trigger_instance_id, at)))
 }
 
 pub(super) fn approval_id(guarded: Id) -> Id {
@@ -161,10 +175,17 @@ fn describe(services: &Services, policy: &Policy, execution: &Execution, paramet
     lines
 }
 
-/// Names the hosts of an execution with selectors for its approvers, including any plain addresses beside them.
+/// Names the hosts of an execution for its approvers: registered ones, and plain addresses that aren't secret.
 pub fn host_lines(execution: &Execution) -> Vec<String> {
-    let Some(selection) = &execution.selection else { return Vec::new() };
-    let items = selection.lists.values().flat_map(|list| &list.items);
+    let none = HostSelection::default();
+    let selection = execution.selection.as_deref().unwrap_or(&none);
+    let selected = Vec::from_iter(selection.lists.values().flat_map(|list| &list.items).map(String::as_str));
+    let mut named =
+        BTreeSet::from_iter(selected.iter().flat_map(|item| item.split(LABEL_SEPARATOR)).flat_map(host_names));
+    named.extend(selection.hosts.keys().map(String::as_str));
+    // Lists without a selector aren't part of the selection.
+    let recorded = execution.hosts.iter().flat_map(|hosts| hosts.names()).map(String::as_str);
+    let items = recorded.filter(|name| !named.contains(name)).chain(selected.iter().copied());
     let hosts = BTreeSet::from_iter(
         items.map(|item| Selector::host_in(item).map_or_else(|| format!("the address {item:?}"), str::to_owned)),
     );
