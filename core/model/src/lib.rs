@@ -63,6 +63,7 @@ pub use pack::action::{Action, ActionAlias, RunnerType, Tag};
 pub use pack::apply::{AppliedManifest, ApplyRun};
 pub use pack::authorship::Authorship;
 pub use pack::edition::{Edition, PackBehavior};
+pub use pack::local_edit::LocalEdit;
 pub use pack::origin::{
     DroppedAction, PackResourceKind, PackUpload, PinnedRevisions, ResourceOrigin, RevisionCause, RevisionOrigin,
 };
@@ -84,6 +85,7 @@ pub use rule::key::RuleKey;
 pub use rule::schedule::ScheduleRecord;
 pub use rule::{EnforcedRule, EnforcementStatus, Invocation, Rule, RuleEnforcement};
 pub use secrets::former_secrets::FormerSecrets;
+pub use secrets::former_workflow_key::FormerWorkflowKey;
 pub use secrets::secret::Secret;
 pub use time::backoff::{Backoff, jittered};
 pub use time::config_duration::ConfigDuration;
@@ -113,7 +115,7 @@ macro_rules! collections {
 collections! {
     RunnerType, Action, ActionAlias, TriggerType, Trigger, TriggerInstance, Rule, RuleEnforcement,
     RuleKey, RuleMute, RuleBreaker, ScheduleRecord, PackOverrides, ApplyRun, AppliedManifest,
-    PackUpload, PackRemoval, ResourceOrigin, DroppedAction, FormerSecrets,
+    PackUpload, PackRemoval, ResourceOrigin, DroppedAction, FormerSecrets, FormerWorkflowKey, LocalEdit,
     Pack, PackDeployment, PackNodeStatus, PackRevision, ConfigSchema, Config, Policy, SensorType,
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, Team, Host, SshKey, KeyValue, WebhookSettings, WebhookDelivery,
     WebhookRejections, Route, route::incident::Incident,

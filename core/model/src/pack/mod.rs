@@ -4,6 +4,7 @@ pub mod action;
 pub mod apply;
 pub(crate) mod authorship;
 pub mod edition;
+pub(crate) mod local_edit;
 pub(crate) mod origin;
 pub mod overrides;
 pub mod python_settings;

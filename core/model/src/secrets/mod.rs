@@ -1,6 +1,7 @@
 //! Values that must not be shown.
 
 pub(crate) mod former_secrets;
+pub(crate) mod former_workflow_key;
 pub mod secret;
 pub mod url_mask;
 
