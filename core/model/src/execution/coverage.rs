@@ -45,6 +45,9 @@ pub type Baseline = BTreeMap<String, PackState>;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PackState {
     pub revision: Option<Id>,
+    /// Version of the latest [edit in place](crate::LocalEdit).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub local_edit: Option<Id>,
     /// Snapshot of the settings that aren't secret. Absent if the pack isn't registered.
     pub settings: Option<Id>,
     /// Snapshot of the [digests](crate::Action::digest) of the actions, by ref.

@@ -7,11 +7,12 @@ use std::path::{Path, PathBuf};
 use content::Kind;
 use content::install::edit;
 use content::registration::resource_origins;
+use domain::executions::basis::local_edits;
 use http::StatusCode;
 use store::{Batch, StoreError};
 
 use super::authors;
-use super::files::{directory, locate_in, not_written, place};
+use super::files::{self, directory, locate_in, not_written, place};
 use crate::http::{ApiError, RequestContext, Result};
 
 /// Change of one file, by its path relative to the pack.
@@ -67,12 +68,17 @@ pub(super) async fn write(ctx: &RequestContext, pack: &str, changes: &[FileChang
     }
     let missing = || ApiError::bad_request(format!("Directory for pack \"{pack}\" doesn't exist"));
     let root = directory(ctx, pack).await?.ok_or_else(missing)?;
+    let can_change_actions = can_change_actions(&root, changes).await?;
     let mut steps = Vec::new();
     let prepared = async {
         for change in changes {
             steps.extend(Step::prepare(&root, change).await?.map(|step| (step, change)));
         }
-        authors::record(ctx, pack, &root, changes).await
+        authors::record(ctx, pack, &root, changes).await?;
+        if can_change_actions {
+            local_edits::record(services, pack).await?;
+        }
+        Ok(())
     };
     let (mut outcome, mut may_be_committed) = (prepared.await, false);
     if outcome.is_ok() {
@@ -91,6 +97,23 @@ pub(super) async fn write(ctx: &RequestContext, pack: &str, changes: &[FileChang
         }
     }
     outcome
+}
+
+/// Returns `false` if the changes affect only the definitions of other resources, such as rules, or leave files as they are.
+async fn can_change_actions(root: &Path, changes: &[FileChange]) -> Result<bool> {
+    for change in changes {
+        let paths = real_paths(root, std::slice::from_ref(change)).await?;
+        if paths.iter().all(|path| Kind::of_file(path).is_some_and(|kind| kind != Kind::Action)) {
+            continue;
+        }
+        let Some((content, path)) = change.content.as_ref().zip(locate_in(root, &change.path).await.ok()) else {
+            return Ok(true);
+        };
+        if !files::read(&path, &change.path, content.len() as u64).await.is_ok_and(|file| file.bytes == *content) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns the paths of the files that are about to be changed, relative to the pack and with links resolved.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::execution::coverage::{Consent, PackState};
+use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::resource::to_object;
 use model::{Execution, Id, Object, ResourceSnapshot};
 use serde_json::{Value, json};
@@ -11,6 +12,7 @@ use store::StoreExt;
 use crate::executions::basis::approved_hosts::ApprovedHosts;
 use crate::executions::basis::baseline::{self, pack_of};
 use crate::executions::basis::decision::{Changes, Drift};
+use crate::executions::basis::local_edits;
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::{is_hidden_from, without_secrets};
 use crate::services::catalog::Plan;
@@ -48,6 +50,9 @@ async fn find(
         packs.extend(execution.calling_pack());
     }
     comparison.compare_code(holder).await?;
+    // A playbook is a file of its workflow's pack.
+    let of_playbook = execution.calling_pack().filter(|_| execution.action == PLAYBOOK_ACTION);
+    Box::pin(comparison.compare_local_files(of_playbook.unwrap_or(pack_of(execution)))).await?;
     let code = std::mem::take(&mut comparison.changes);
     Box::pin(comparison.compare_hosts()).await?;
     for pack in packs {
@@ -70,8 +75,9 @@ async fn find(
     Ok(Drift { consent: *consent, code, settings: comparison.changes, new_settings: changed, accepted })
 }
 
-/// Returns the changes of these packs' settings since some approvals were last renewed.
-pub(super) async fn in_settings(
+/// Returns the edits of these packs' local files since some approvals were given, and the changes of their settings since
+/// these were last renewed.
+pub(super) async fn in_packs(
     services: &Services,
     execution: &Execution,
     given: &[Consent],
@@ -81,6 +87,7 @@ pub(super) async fn in_settings(
     for consent in &baseline::originals(given) {
         let mut comparison = Comparison { services, execution, consent, changes: Changes::new() };
         for pack in packs {
+            comparison.compare_local_files(pack).await?;
             let Some(current) = baseline::settings(services, pack).await? else { continue };
             let approved = baseline::history(services, given, consent, pack).await?;
             comparison.compare_settings(pack, &approved, &current).await?;
@@ -193,6 +200,16 @@ impl Comparison<'_> {
                 );
             }
             None => self.add(&json!([pack, revision]), format!("Pack \"{pack}\" was installed.")),
+        }
+        Ok(())
+    }
+
+    async fn compare_local_files(&mut self, pack: &str) -> Result<()> {
+        if pack != CORE_PACK
+            && let Some(edit) = local_edits::latest(self.services, pack).await?
+            && self.approved(pack).await?.and_then(|approved| approved.local_edit) != Some(edit)
+        {
+            self.add(&json!({"pack": pack, "edit": edit}), format!("Files of pack \"{pack}\" were edited."));
         }
         Ok(())
     }

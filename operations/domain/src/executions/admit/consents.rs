@@ -6,16 +6,18 @@
 //! A [renewal](super::renewal) of settings adds a version of each consent of its deciders. That has the same approval and
 //! holder, and a baseline with only the packs whose settings have changed.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use model::execution::coverage::{Baseline, Consent, Coverage, PackState};
-use model::{Execution, Id, ResourceSnapshot, Status};
+use model::{Execution, Id, LocalEdit, ResourceSnapshot, Status};
 use serde_json::json;
 use store::StoreExt;
 
 use super::{AdmittedExecution, approval_policy};
 use crate::executions::basis::approved_hosts::ApprovedHosts;
 use crate::executions::basis::baseline::{self, is_version_of, originals, pack_of};
+use crate::executions::basis::local_edits;
 use crate::executions::record::large;
 use crate::executions::update;
 use crate::executions::wait::inquiry::{self, Inquiry};
@@ -148,6 +150,9 @@ pub(crate) async fn attach_baseline(
         return Ok(());
     }
     let mut baseline = Baseline::new();
+    // Only the files that people are asked about are compared later.
+    let edits =
+        if inquiry::is_inquiry(&admitted.execution) { local_edits::all(services).await? } else { HashMap::new() };
     for pack in packs {
         let revision = services.catalog.revision(&pack).await?;
         let Some(actions) = services.catalog.action_digests(&pack).await? else { continue };
@@ -155,7 +160,9 @@ pub(crate) async fn attach_baseline(
             Some(fixed) => Some(fixed.clone()),
             None => baseline::settings(services, &pack).await?,
         };
-        let state = PackState { revision, settings: settings.as_ref().map(|known| known.id), actions: actions.id };
+        let local_edit = edits.get(&LocalEdit::id_of(&pack)).copied();
+        let state =
+            PackState { revision, local_edit, settings: settings.as_ref().map(|known| known.id), actions: actions.id };
         baseline.insert(pack, state);
         admitted.snapshots.extend(settings.into_iter().chain([actions]));
     }

@@ -112,7 +112,7 @@ pub(super) async fn add_approvals(services: &Services, rerun: &mut AdmittedExecu
         let execution = &rerun.execution;
         let packs = history.definitions.keys().map(Definition::pack).chain([pack_of(execution)]).collect();
         let given = take_consents(services, execution, question.approval, &mut former).await?;
-        question.reasons.extend(changes::in_settings(services, execution, &given, &packs).await?);
+        question.reasons.extend(changes::in_packs(services, execution, &given, &packs).await?);
         let request = approval_request(services, execution, question).await?;
         let approval = awaited_approvals::prepare_with_baseline(services, execution, id, request).await?;
         awaited_approvals::add(services, rerun, approval)?;
