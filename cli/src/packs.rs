@@ -7,7 +7,7 @@ mod install;
 pub mod plan;
 pub mod upload;
 
-use api::configs::{GetConfigSchema, UpdateConfig};
+use api::configs::{ConfigUpdateQuery, GetConfigSchema, UpdateConfig};
 use api::packs::{
     GetPack, ListPacks, PackListQuery, PackRegistrationInput, PackRegistrationQuery, PackSearchInput,
     PackUninstallInput, PlanRegistration, RegisterPacks, ResourceChanges, SearchPackIndex, UninstallPacks,
@@ -195,9 +195,10 @@ async fn configure(context: &Context) -> Result<()> {
         },
         None => ask_for_config(&schema)?,
     };
+    let query = ConfigUpdateQuery { encrypt: true, ..ConfigUpdateQuery::default() };
     let saved = context
         .client
-        .send(UpdateConfig { pack: name.to_owned() }.body(&values))
+        .send(UpdateConfig { pack: name.to_owned() }.body(&values).query(&query))
         .await
         .map_err(Error::into_operation)?;
     context.show(&saved.document(), &[], false);
