@@ -142,6 +142,10 @@ impl<E: std::error::Error> From<E> for AttemptError {
 }
 
 impl Attempt<'_> {
+    pub(crate) fn has_secrets(&self) -> bool {
+        !self.secrets.lock().is_empty()
+    }
+
     /// Returns the user on whose behalf the execution runs.
     pub fn user(&self) -> &str {
         self.execution.user().unwrap_or(&self.services.settings.system_user)

@@ -129,7 +129,15 @@ fn outcome(order: &ChildExecutionRequest, files: &Files) -> (Status, Value) {
 fn begin() -> Begin {
     let Value::Object(inputs) = json!({"list": (0..ITEMS).collect::<Vec<_>>()}) else { unreachable!() };
     let document = Document::load(DEFINITION).unwrap();
-    Begin { id: id(1), execution: id(2), document, context: Object::new(), inputs, untrusted: [].into() }
+    Begin {
+        id: id(1),
+        execution: id(2),
+        document,
+        context: Object::new(),
+        inputs,
+        has_secrets: false,
+        untrusted: [].into(),
+    }
 }
 
 /// Starts the workflow and processes it until it has completed. Each result is delivered once or twice.

@@ -101,7 +101,15 @@ async fn values_read_back_or_fail_their_workflow(factory: &impl Factory) {
         let engine = || Engine::new(state.clone(), host.clone(), Arc::new(model::SystemClock), options());
         let (document, context, inputs) = (Document::load(DEFINITION).unwrap(), Default::default(), Default::default());
         engine()
-            .begin(Begin { untrusted: [].into(), id: id(number), execution: id(number), document, context, inputs })
+            .begin(Begin {
+                has_secrets: false,
+                untrusted: [].into(),
+                id: id(number),
+                execution: id(number),
+                document,
+                context,
+                inputs,
+            })
             .await
             .unwrap();
         let next_launched = || host.launched.lock().pop();

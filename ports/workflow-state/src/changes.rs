@@ -34,6 +34,9 @@ pub struct WorkflowChanges {
     pub delayed: Vec<(Timestamp, OutboxEntry)>,
     /// Documents to insert, or to replace by key.
     pub documents: Vec<Document>,
+    /// Set if the bodies may contain secrets. An [`EncryptedState`](crate::encrypted::EncryptedState) then encrypts these
+    /// and all later ones of the workflow.
+    pub has_secrets: bool,
 }
 
 impl WorkflowChanges {
@@ -52,6 +55,7 @@ impl WorkflowChanges {
             acknowledged: Vec::new(),
             delayed: Vec::new(),
             documents: Vec::new(),
+            has_secrets: false,
         }
     }
 

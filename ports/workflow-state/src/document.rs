@@ -9,7 +9,7 @@ use crate::limits::MAX_DOCUMENT_BYTES;
 const CHUNK_BYTES: usize = 512 << 10;
 /// Size from which documents are compressed and decompressed on a blocking thread.
 const MIN_BLOCKING_BYTES: usize = 64 << 10;
-const ZSTD_LEVEL: i32 = 3;
+pub(crate) const ZSTD_LEVEL: i32 = 3;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Document {
@@ -67,7 +67,10 @@ pub(crate) async fn decompress(workflow: Id, chunks: Vec<Chunk>) -> Result<Vec<u
 }
 
 /// Does the work for a document of this size, on a blocking thread if it is large.
-async fn run<T: Send + 'static>(size: usize, work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
+pub(crate) async fn run<T: Send + 'static>(
+    size: usize,
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Result<T> {
     if size < MIN_BLOCKING_BYTES {
         return work();
     }

@@ -24,6 +24,7 @@
 
 pub mod changes;
 pub mod document;
+pub mod encrypted;
 pub mod error;
 pub mod failpoint;
 pub mod limits;

@@ -2,7 +2,7 @@
 
 use domain::access::rights;
 use domain::executions::basis::Basis;
-use domain::executions::run::workflow_config::workflow_config;
+use domain::executions::run::workflow_config::{has_secrets, workflow_config};
 use model::{OwnedPrincipal, texts};
 use serde_json::{Value, json};
 use workflow::chain::{Begin, Definition};
@@ -58,6 +58,8 @@ async fn begin(
     let execution = run.execution;
     let mut parent = execution.context.clone();
     parent.execution_id.set(execution.id);
+    let settings = Basis::of(run.services, execution).await?.settings(run.services).await?;
+    let config = Box::pin(workflow_config(run.services, execution, &settings, authors)).await?;
     Ok(Begin {
         id: execution.workflow_id(),
         execution: execution.id,
@@ -65,13 +67,8 @@ async fn begin(
         parameters: std::mem::take(&mut run.parameters.action),
         context: execution.context.to_object(),
         parent: parent.to_object(),
-        config: Box::pin(workflow_config(
-            run.services,
-            execution,
-            &Basis::of(run.services, execution).await?.settings(run.services).await?,
-            authors,
-        ))
-        .await?,
+        has_secrets: run.has_secrets() || has_secrets(run.services, execution, &config).await?,
+        config,
         has_limited_authors: !authors.is_empty(),
         requires_keys: run.execution.behavior.requires_keys,
         display_published: run.parameters.runner.get("display_published") != Some(&Value::Bool(false)),

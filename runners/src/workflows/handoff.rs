@@ -120,6 +120,7 @@ impl Workflows {
             document,
             context: context_of(run, id),
             inputs: std::mem::take(&mut run.parameters.action),
+            has_secrets: run.has_secrets(),
             untrusted: untrusted_variables(run, ["st2", "parent"]),
         };
         Ok(self.engine.begin(begin).await?)
@@ -156,6 +157,7 @@ impl Workflows {
             workflow,
             target: text(parameters, "task_name").map(str::to_owned),
             inputs,
+            has_secrets: run.has_secrets(),
             is_untrusted: !untrusted_variables(run, ["st2", "parent"]).is_empty(),
             context: context_of(run, id),
         };

@@ -9,7 +9,7 @@ use domain::datastore::DatastoreCaller;
 use domain::executions::admit::used_settings;
 use domain::executions::control::cancel::cancel_task;
 use domain::executions::control::hold;
-use domain::executions::run::workflow_config::config_for_tasks;
+use domain::executions::run::workflow_config::{config_for_tasks, has_secrets};
 use domain::executions::show::view;
 use domain::executions::wait::{inquiry, window};
 use domain::executions::{self, Outcome};
@@ -84,7 +84,7 @@ impl NodeHost {
         let execution = &*acting::current(&self.services, execution).await?;
         let authors = rights::limited(&self.services, &execution.authors).await?;
         let (values, snapshot) = config_for_tasks(&self.services, execution, &authors, is_cleanup).await?;
-        Ok(PackConfig { values, snapshot })
+        Ok(PackConfig { has_secrets: has_secrets(&self.services, execution, &values).await?, values, snapshot })
     }
 
     async fn turn_for(&self, input: &Json) -> Result<Option<SemaphorePermit<'_>>, HostError> {

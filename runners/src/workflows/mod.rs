@@ -2,6 +2,7 @@
 
 mod action_chain;
 mod authors;
+mod cipher;
 mod control;
 mod handoff;
 mod host;
@@ -38,8 +39,10 @@ use store::{StoreError, StoreExt};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use workflow::engine::{Engine, EngineError, Options, load_conductor, message, view};
+use workflow_state::encrypted::EncryptedState;
 use workflow_state::{Deletion, Message, StateError, WorkflowRow, WorkflowState};
 
+use self::cipher::StateCipher;
 use self::control::control_request;
 pub use self::handoff::WorkflowRunner;
 use self::host::NodeHost;
@@ -67,6 +70,8 @@ pub struct Workflows {
 
 impl Workflows {
     pub fn new(services: &Arc<Services>, state: Arc<dyn WorkflowState>) -> Arc<Self> {
+        let cipher = Arc::new(StateCipher::new(services.clone()));
+        let state: Arc<dyn WorkflowState> = Arc::new(EncryptedState::new(state, cipher));
         let host = Arc::new(NodeHost::new(services.clone(), state.clone()));
         let engine = Engine::new(state.clone(), host, services.clock.clone(), Options::default());
         Arc::new(Self { services: services.clone(), state, engine })

@@ -376,6 +376,7 @@ async fn a_workflow_has_begun_though_its_launches_are_not_marked() {
         context: Object::new(),
         inputs: Object::new(),
         untrusted: [].into(),
+        has_secrets: false,
     };
     workflows.engine.begin(begin).await.unwrap();
     let state = Bench::open(&bench.dir).await;
@@ -398,6 +399,7 @@ async fn a_task_that_completes_during_reconciliation_needs_no_repair() {
             context: Object::new(),
             inputs: Object::new(),
             untrusted: [].into(),
+            has_secrets: false,
         };
         workflows.engine.begin(begin).await.unwrap();
         executions::detach_from_runner(services, &execution).await.unwrap();

@@ -98,7 +98,9 @@ async fn vault_secrets_reach_packs_and_are_never_stored() -> Result<()> {
 
     assert!(!api.get("/v1/executions?show_secrets=true").await?.to_string().contains("walnut"));
     let grep = |text: &str| Command::new("grep").args(["-rlF", text]).arg(&node.data_dir).output();
-    assert!(String::from_utf8(grep("WALNUT")?.stdout)?.contains("workflow.db"));
+    // A result is stored as it is, but the variables to which a workflow with secrets publishes it are encrypted.
+    let with_result = String::from_utf8(grep("WALNUT")?.stdout)?;
+    assert!(with_result.contains("squall.db") && !with_result.contains("workflow.db"), "{with_result}");
     for secret in ["walnut", &token] {
         assert_eq!(String::from_utf8(grep(secret)?.stdout)?, "");
     }

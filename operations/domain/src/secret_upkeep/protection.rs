@@ -8,8 +8,8 @@ use model::{Config, Execution, Id, KeyValue, ProviderAccess, Resource, Token, Us
 use store::{Batch, Fence, Query, StoreError, StoreExt};
 
 use crate::executions::record::secrets;
-use crate::secrets::encrypted_settings;
 use crate::secrets::masking::SecretTexts;
+use crate::secrets::{encrypted_settings, workflow_keys};
 use crate::{Feature, Services};
 
 /// Maximum number of documents in a page. Large ones are read a few at a time.
@@ -38,7 +38,9 @@ pub async fn protect_page(services: &Services, from: Position, fence: Option<&Fe
             let changed = found.iter().filter_map(|pair| protected_pair(services, pair)).collect();
             let page = replace(services, from, Some(Kind::Users), &found, changed, fence).await?;
             let others = if from.after.is_none() {
-                protect_configs(services, fence).await? + protect_ssh_keys(services, fence).await?
+                protect_configs(services, fence).await?
+                    + protect_ssh_keys(services, fence).await?
+                    + workflow_keys::keep(services, fence).await?
             } else {
                 0
             };

@@ -9,3 +9,4 @@ pub(crate) mod hidden_parts;
 pub mod http_credentials;
 pub mod masking;
 pub(crate) mod token_family;
+pub mod workflow_keys;

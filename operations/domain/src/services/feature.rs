@@ -83,4 +83,5 @@ impl Feature {
     pub const ROUTE_BODIES: Self = Self { name: "The body of a route", since: 10 };
     pub const DAYLIGHT_SAVING: Self = Self { name: "daylight_saving", since: 10 };
     pub const ENCRYPTED_SETTINGS: Self = Self { name: "Encrypted settings", since: 10 };
+    pub const ENCRYPTED_WORKFLOWS: Self = Self { name: "Encrypted state of workflows", since: 11 };
 }

@@ -30,6 +30,9 @@ pub struct Begin {
     /// Value of `action_context.parent` in templates.
     pub parent: Object,
     pub config: Object,
+    /// Set if the parameters or the configuration may contain secrets. Only the start needs it.
+    #[serde(skip)]
+    pub has_secrets: bool,
     /// Set if roles limit an author of the chain. Its templates then decrypt only the keys that they read.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_limited_authors: bool,

@@ -114,6 +114,7 @@ mod tests {
             display_published: true,
             skip_notify: Vec::new(),
             notify: None,
+            has_secrets: false,
         };
         Box::new(Chain::new(begin, Timestamp::default()))
     }

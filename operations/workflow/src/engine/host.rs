@@ -108,6 +108,7 @@ pub struct NestedWorkflow {
 #[derive(Debug, Default, PartialEq)]
 pub struct PackConfig {
     pub values: Object,
+    pub has_secrets: bool,
     /// Identifies the settings to the host, in [`ChildExecutionRequest::settings`].
     pub snapshot: Option<Id>,
 }
@@ -142,6 +143,7 @@ pub struct StepKeys<'a> {
     config: Option<Result<PackConfig, String>>,
     has_cleanup_config: bool,
     is_config_missing: AtomicBool,
+    has_decrypted: AtomicBool,
     /// Number of keys that were fetched.
     count: usize,
 }
@@ -158,6 +160,7 @@ impl<'a> StepKeys<'a> {
             config: None,
             has_cleanup_config: false,
             is_config_missing: AtomicBool::new(false),
+            has_decrypted: AtomicBool::new(false),
             count: 0,
         }
     }
@@ -165,6 +168,13 @@ impl<'a> StepKeys<'a> {
     /// Returns the snapshot of the settings, if the step has read them.
     pub fn settings(&self) -> Option<Id> {
         self.config.as_ref()?.as_ref().ok()?.snapshot
+    }
+
+    /// Returns `true` if the step has got secrets in plaintext: settings, decrypted keys or callback URLs.
+    pub fn has_secrets(&self) -> bool {
+        self.has_decrypted.load(Ordering::Relaxed)
+            || !self.callback_urls.is_empty()
+            || matches!(self.config, Some(Ok(PackConfig { has_secrets: true, .. })))
     }
 
     /// Fetches the keys that the last evaluation has missed, for the user that is named in the context. Returns `false`
@@ -252,6 +262,7 @@ impl KeySource for StepKeys<'_> {
     }
 
     fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {
+        self.has_decrypted.store(true, Ordering::Relaxed);
         self.host.decrypt(ciphertext)
     }
 }

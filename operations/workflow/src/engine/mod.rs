@@ -124,7 +124,7 @@ impl Engine {
     pub async fn begin(&self, begin: Begin) -> Result<()> {
         let program = Program::from_document(&begin.document);
         let context = |begin: &Begin| begin.context.clone();
-        self.start(ORQUESTA, begin, context, |begin, env| {
+        self.start(ORQUESTA, begin.has_secrets, begin, context, |begin, env| {
             Box::new(OrquestaInstance::start(begin, program.clone(), env))
         })
         .await
@@ -132,19 +132,25 @@ impl Engine {
 
     /// Starts an action chain and launches its first node, like [`Self::begin`].
     pub async fn begin_chain(&self, begin: chain::Begin) -> Result<()> {
-        self.start(CHAIN, begin, chain::Begin::user_context, |begin, env| Box::new(Chain::start(begin.clone(), env)))
-            .await
+        self.start(CHAIN, begin.has_secrets, begin, chain::Begin::user_context, |begin, env| {
+            Box::new(Chain::start(begin.clone(), env))
+        })
+        .await
     }
 
     /// Starts a Mistral workflow and launches its first tasks, like [`Self::begin`].
     pub async fn begin_mistral(&self, begin: mistral::Begin) -> Result<()> {
         let context = |begin: &mistral::Begin| begin.context.clone();
-        self.start(MISTRAL, begin, context, |begin, env| Box::new(mistral::Instance::start(begin.clone(), env))).await
+        self.start(MISTRAL, begin.has_secrets, begin, context, |begin, env| {
+            Box::new(mistral::Instance::start(begin.clone(), env))
+        })
+        .await
     }
 
     async fn start<B: Send + Sync>(
         &self,
         engine: &str,
+        has_secrets: bool,
         begin: B,
         context: fn(&B) -> Object,
         start: impl Fn(&B, Env<'_>) -> Box<dyn WorkflowInstance> + Send + Sync,
@@ -162,7 +168,8 @@ impl Engine {
         // The instance has its own copy of the inputs, which may be large.
         drop(begin);
         instance.effects().record_settings(keys.settings());
-        let changes = instance::changes(&mut *instance, 1, now)?;
+        let mut changes = instance::changes(&mut *instance, 1, now)?;
+        changes.has_secrets = has_secrets || keys.has_secrets();
         let (id, launches) = (instance.identity().id, changes.launches.clone());
         changes.delayed.iter().for_each(|(due, _)| self.alarm.set(*due));
         let size = growth(&changes, room);
@@ -410,6 +417,7 @@ impl Engine {
             Box::pin(view::keep_former_view(transaction, head, &mut changes)).await?;
         }
         changes.used = messages.iter().map(|message| message.seq).collect();
+        changes.has_secrets = keys.has_secrets();
         changes.check()?;
         Ok((Some((instance, size + growth(&changes, room))), changes))
     }

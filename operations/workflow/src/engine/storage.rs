@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::OnceCell;
+use workflow_state::encrypted::is_encrypted;
 use workflow_state::limits::{MAX_BODY_BYTES, MAX_PAGE};
 use workflow_state::{Item, OutboxEntry, Prefetched, Reader, StateEntry, StateError, TaskQuery, WorkflowChanges};
 
@@ -208,8 +209,11 @@ impl<'a> Loader<'a> {
         self.size.load(Ordering::Relaxed)
     }
 
-    /// Counts a body that is about to be parsed. Fails while the node has no memory for it.
+    /// Counts a body that is about to be parsed. Fails if it is still encrypted, and while the node has no memory for it.
     fn count(&self, body: &[u8]) -> Result<()> {
+        if is_encrypted(body) {
+            return Err(self.corrupt("it is encrypted with a key that this installation doesn't have"));
+        }
         let bytes = parsed_size(body);
         self.size.fetch_add(bytes, Ordering::Relaxed);
         Ok(budget::charge_stored(bytes)?)

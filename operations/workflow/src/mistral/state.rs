@@ -23,6 +23,9 @@ pub struct Begin {
     /// Requested task of a reverse workflow.
     pub target: Option<String>,
     pub inputs: Object,
+    /// Set if the inputs may contain secrets. Only the start needs it.
+    #[serde(skip)]
+    pub has_secrets: bool,
     /// Data of the execution: `st2` and `parent`. Expressions read them with `env()`.
     pub context: Object,
     /// Set if the inputs or the context may contain untrusted text.

@@ -36,6 +36,7 @@ fn begin_mistral(text: &str, inputs: Object) -> mistral::Begin {
         target: None,
         inputs,
         context: Object::new(),
+        has_secrets: false,
     }
 }
 

@@ -117,6 +117,7 @@ pub fn begin(text: &str, inputs: Value) -> Begin {
         context: Object::new(),
         inputs,
         untrusted: [].into(),
+        has_secrets: false,
     }
 }
 

@@ -101,6 +101,7 @@ impl Player {
             target: case.target.clone(),
             inputs: case.inputs.clone(),
             context: Object::new(),
+            has_secrets: false,
         };
         let instance = Instance::start(begin, Env { keys: &EmptyKeySource, now: START });
         let mut player = Self {
@@ -239,6 +240,7 @@ fn start(tasks: &Value, keys: &dyn KeySource) -> Instance {
         target: None,
         inputs: Object::new(),
         context: Object::new(),
+        has_secrets: false,
     };
     Instance::start(begin, Env { keys, now: START })
 }

@@ -53,6 +53,7 @@ pub fn start_mistral(document: &Value) -> mistral::Instance {
         target: None,
         inputs: Object::new(),
         context: Object::new(),
+        has_secrets: false,
     };
     mistral::Instance::start(begin, ENV)
 }
@@ -86,6 +87,7 @@ pub fn start_orquesta(document: Document) -> OrquestaInstance {
         context: ["st2", "parent"].into_iter().map(|name| (name.to_owned(), json!({"user": "ana"}))).collect(),
         inputs: Object::new(),
         untrusted: [].into(),
+        has_secrets: false,
     };
     OrquestaInstance::start(&begin, program, ENV)
 }

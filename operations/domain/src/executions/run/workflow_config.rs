@@ -32,6 +32,12 @@ pub async fn workflow_config(
     Ok(without_unset(config, workflow.behavior))
 }
 
+/// Returns `true` if the configuration of a workflow has secrets.
+pub async fn has_secrets(services: &Services, workflow: &Execution, config: &Object) -> Result<bool> {
+    let pack = workflow.action.split('.').next().unwrap_or_default();
+    Ok(!config_secrets(services, pack, config).await?.is_empty())
+}
+
 /// Like [`workflow_config`], for the input of the next tasks. Also returns the snapshot of the settings, with which these
 /// tasks have to be admitted.
 pub async fn config_for_tasks(

@@ -4,6 +4,7 @@
 //! to know before one of them uses it, and `former` is the key with which older secrets are still encrypted.
 
 mod symmetric_key;
+mod workflow_key;
 
 use std::sync::Arc;
 
@@ -13,6 +14,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 use symmetric_key::SymmetricKey;
+pub use workflow_key::WorkflowKey;
 
 /// The key file or a ciphertext is invalid. The message never contains the key or the plaintext.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -95,6 +97,16 @@ impl Crypto {
     /// Returns `true` if a text was encrypted with the current key.
     pub fn is_current(&self, ciphertext: &str) -> bool {
         self.keys().current.decrypt(ciphertext).is_ok()
+    }
+
+    /// Returns the key for the state of workflows that derives from the current key.
+    pub fn workflow_key(&self) -> WorkflowKey {
+        WorkflowKey::derive(&self.keys().current)
+    }
+
+    /// Like [`Self::workflow_key`], for the next and the former key.
+    pub fn other_workflow_keys(&self) -> Vec<WorkflowKey> {
+        self.keys().others.iter().map(WorkflowKey::derive).collect()
     }
 }
 

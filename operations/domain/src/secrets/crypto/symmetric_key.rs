@@ -8,6 +8,7 @@ use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use hmac::{Hmac, Mac};
 use serde_json::{Value, json};
 use sha1::Sha1;
+use sha2::{Digest as _, Sha512};
 
 use super::{CryptoError, error};
 
@@ -46,6 +47,17 @@ impl SymmetricKey {
         Ok(Self { aes_key, hmac_key: key("/hmacKey/hmacKeyString")? })
     }
 
+    /// Uses one half of the bytes for AES, and the other for signatures.
+    pub fn from_bytes(bytes: &[u8; 64]) -> Self {
+        let (aes_key, hmac_key) = bytes.split_at(32);
+        Self { aes_key: aes_key.to_vec(), hmac_key: hmac_key.to_vec() }
+    }
+
+    /// Returns the bytes of a key for another purpose, from which this one can't be computed.
+    pub fn derive_bytes(&self, purpose: &str) -> [u8; 64] {
+        Sha512::digest([purpose.as_bytes(), &self.aes_key, &self.hmac_key].concat()).into()
+    }
+
     /// Generates a 256-bit key.
     pub fn generate() -> Value {
         let key = || BASE64.encode(rand::random::<[u8; 32]>());
@@ -63,7 +75,12 @@ impl SymmetricKey {
     }
 
     fn encrypt_with(&self, plaintext: &str, iv: [u8; IV_SIZE]) -> Result<String, CryptoError> {
-        let (key, plaintext) = (&self.aes_key, plaintext.as_bytes());
+        self.encrypt_bytes(plaintext.as_bytes(), iv).map(hex::encode_upper)
+    }
+
+    /// Returns header, IV, ciphertext and signature. The IV must be random.
+    pub fn encrypt_bytes(&self, plaintext: &[u8], iv: [u8; IV_SIZE]) -> Result<Vec<u8>, CryptoError> {
+        let key = &self.aes_key;
         let ciphertext = match key.len() {
             16 => cbc::Encryptor::<Aes128>::new_from_slices(key, &iv)
                 .map(|aes| aes.encrypt_padded_vec_mut::<Pkcs7>(plaintext)),
@@ -78,13 +95,18 @@ impl SymmetricKey {
         message.extend(ciphertext);
         let signature = self.mac(&message)?.finalize().into_bytes();
         message.extend(signature);
-        Ok(hex::encode_upper(message))
+        Ok(message)
     }
 
     /// Verifies the signature, then decrypts.
     pub fn decrypt(&self, ciphertext: &str) -> Result<String, CryptoError> {
         let raw =
             hex::decode(ciphertext.trim()).map_err(|_| error("Invalid or malformed ciphertext (not hexadecimal)"))?;
+        String::from_utf8(self.decrypt_bytes(&raw)?).map_err(|_| error("the plaintext is not UTF-8"))
+    }
+
+    /// Like [`Self::decrypt`], for the result of [`Self::encrypt_bytes`].
+    pub fn decrypt_bytes(&self, raw: &[u8]) -> Result<Vec<u8>, CryptoError> {
         if raw.len() < HEADER.len() + IV_SIZE + SIGNATURE_SIZE + 16 {
             return Err(error("Invalid or malformed ciphertext (too short)"));
         }
@@ -104,8 +126,7 @@ impl SymmetricKey {
                 .ok()
                 .and_then(|aes| aes.decrypt_padded_vec_mut::<Pkcs7>(body).ok()),
         };
-        let plain = plain.ok_or_else(|| error("Invalid or malformed ciphertext"))?;
-        String::from_utf8(plain).map_err(|_| error("the plaintext is not UTF-8"))
+        plain.ok_or_else(|| error("Invalid or malformed ciphertext"))
     }
 
     fn mac(&self, message: &[u8]) -> Result<Hmac<Sha1>, CryptoError> {

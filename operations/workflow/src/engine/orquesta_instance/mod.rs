@@ -59,6 +59,8 @@ pub struct Begin {
     /// Context for expressions in addition to the inputs: `st2` and `parent`.
     pub context: Object,
     pub inputs: Object,
+    /// Set if the inputs may contain secrets.
+    pub has_secrets: bool,
     /// Inputs and variables of `context` that may contain untrusted text.
     pub untrusted: BTreeSet<String>,
 }
