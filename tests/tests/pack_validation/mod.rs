@@ -107,7 +107,7 @@ fn hints_are_shown_and_fail_nothing() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let expected = unpack("hints.txt", dir.path())?;
     let (is_valid, text) = validate(dir.path(), &["--strict"]);
-    assert!(is_valid && text.ends_with("The pack shop is valid\n"), "{text}");
+    assert!(is_valid && text.ends_with("The pack shop is valid\n") && !text.contains("hunter2"), "{text}");
     for [start, end, part] in &expected {
         let is_it = |line: &str| line.starts_with(start) && line.ends_with(end) && line.contains(part);
         assert!(text.lines().any(is_it), "no {start}{part} {end} in:\n{text}");

@@ -11,7 +11,7 @@ use store::{Query, StoreExt};
 
 use super::findings::Place;
 use super::report::Code;
-use super::{Run, choices};
+use super::{Run, choices, undecrypted_keys};
 use crate::checks::TeamLimits;
 
 /// The reader of the findings of a pack without a team.
@@ -30,6 +30,7 @@ impl Run {
         self.check_roles(services, teams).await?;
         let team = teams.of_pack(&self.source.files.dir.name);
         let is_visible = |key: &str| team.map_or(reader == Reader::Installer, |team| team.has_key(key));
+        undecrypted_keys::check_stored(services, &self.source, is_visible, &mut self.findings).await?;
         choices::check_keys(services, &self.source, is_visible, &mut self.findings).await
     }
 

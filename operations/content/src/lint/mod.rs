@@ -21,6 +21,7 @@ mod http_bodies;
 mod installed;
 mod known;
 mod layout;
+mod plaintext_secrets;
 mod policies;
 mod pools;
 mod python;
@@ -32,6 +33,7 @@ mod secret_references;
 mod shell;
 mod source;
 mod templates;
+mod undecrypted_keys;
 mod windows;
 pub(crate) mod workflows;
 
@@ -191,6 +193,7 @@ impl Run {
             let is_declared =
                 |pack: &String| pack == "default" || dependencies.iter().any(|one| known::provides(one, pack));
             self.known.unchecked = self.missing_packs().into_iter().filter(is_declared).collect();
+            Budget::within(|| undecrypted_keys::check(&self.source, &mut self.findings));
         }
         let Self { source, workflows, known, mut findings, .. } = self;
         let pack = &source.files.dir.name;

@@ -54,6 +54,8 @@ pub enum Code {
     BlockedCleanup,
     MissingLimit,
     UnusedWebhook,
+    PlaintextSecret,
+    UndecryptedKey,
     EditionChange,
     NotChecked,
 }

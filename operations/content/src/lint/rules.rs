@@ -11,7 +11,7 @@ use super::known::Known;
 use super::report::Code;
 use super::source::{Metadata, PackSource, report_violation};
 use super::templates::{self, PARAMETER_VARIABLES, Scope};
-use super::{code, criteria, fields, pools};
+use super::{code, criteria, fields, plaintext_secrets, pools};
 
 pub const WEBHOOK: &str = "core.st2.webhook";
 pub const WEBHOOK_FIELDS: [&str; 5] = ["body", "headers", "headers_lower", "cloudevent", "query"];
@@ -53,6 +53,9 @@ pub fn check(rule: &Metadata, known: &Known, findings: &mut Findings) {
     let Some(call) = call(rule) else { return };
     call.check(None, false, known, findings);
     let parameters = known.action(&call.action).map(|action| known.parameters(action));
+    if let Some(schemas) = &parameters {
+        plaintext_secrets::check_rule(&call, schemas, findings);
+    }
     let variables = parameters.as_ref().map(|parameters| {
         let flow = content.as_object().and_then(|rule| domain::rules::flow_control::settings::parse(rule).ok());
         let mut variables = [roots, &PARAMETER_VARIABLES[..]].concat();
