@@ -24,7 +24,13 @@ const KEEP_SHELL: &str = "trap : PIPE; ";
 /// Lets the command outlive its terminal. A hangup reaches only the session's leader, as long as that stays.
 const KEEP_SESSION: &str = "trap : HUP; ";
 /// Begins root's command. With `use_pty`, it has another terminal than sudo, which signals all its processes at a hangup.
-const IGNORE_HANGUP: &str = r#""[ \"\$(tty <&2)\" = '$(tty <&2)' ] || trap '' HUP; ""#;
+const IGNORE_HANGUP: &str = r#""{ [ \"\$(tty <&2; tty <&3)\" = '$terminals' ] || trap '' HUP; } 3>&1; ""#;
+/// Names the terminals of both streams for [`IGNORE_HANGUP`], because a wrapper on the host may redirect one.
+const FIND_TERMINALS: &str = "{ terminals=$(tty <&2; tty <&3); } 3>&1; ";
+/// Follows root's command. The end of a session hangs up the terminal's foreground group, which has the command's background
+/// jobs. So another group takes the terminal, and kills the shell that would give it back.
+const SPARE_BACKGROUND_JOBS: &str =
+    "; code=$?; [ -t 0 ] && (/bin/sh -c 'exec 2>&0; set -m; (kill -9 $$); :'; :) 2>/dev/null; exit $code";
 
 /// Command to run on each host.
 #[derive(Clone)]
@@ -78,8 +84,10 @@ impl Command {
         // In fish, these are escapes even within single quotes, so a quoted value would change or become code.
         let leave_fish = if text.contains(r"\\") || text.contains(r"\'") { LEAVE_FISH } else { "" };
         let keep = if self.may_use_sudo() { KEEP_SHELL } else { "" };
+        // It greets on both streams, because a wrapper on the host may drop one.
         // By `;`, because in `a && b &` the shell would put the whole list into the background, without input.
-        let text = format!("{}{LEAVE_CSH}{leave_fish}{keep}{GREET} >&2; eval \"$(cat)\"; {text}", self.label());
+        let text =
+            format!("{}{LEAVE_CSH}{leave_fish}{keep}{GREET} >&2; {GREET}; eval \"$(cat)\"; {text}", self.label());
         Line { stdin: Some(self.assignments(workspace)), ..Line::verbatim(text) }
     }
 
@@ -105,9 +113,13 @@ impl Command {
         let (label, file) = (self.label(), workspace.environment());
         let text = format!("{label}{input}. {file}; command -p rm -f {file}; {text}");
         let wants_terminal = call.needs_terminal;
-        let hangup = if wants_terminal && !self.mentions.hangup { IGNORE_HANGUP } else { "" };
+        let (before, hangup) =
+            if wants_terminal && !self.mentions.hangup { (FIND_TERMINALS, IGNORE_HANGUP) } else { ("", "") };
+        let after = if wants_terminal { SPARE_BACKGROUND_JOBS } else { "" };
         let (sudo, environment) = (self.sudo_program(wants_terminal), call.environment_option());
-        let script = format!("{label}{KEEP_SHELL}{KEEP_SESSION}{sudo} {environment} -- bash -c {hangup}{ARGUMENT}");
+        let script = format!(
+            "{label}{KEEP_SHELL}{KEEP_SESSION}{before}{sudo} {environment} -- bash -c {hangup}{ARGUMENT}{after}"
+        );
         Line { wants_terminal, stdin: self.password_line(), ..Line::in_sh(&script, &text) }
     }
 

@@ -9,7 +9,7 @@ use russh::{Channel, ChannelMsg, Sig};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
-use super::greeting::GreetingFilter;
+use super::greeting::{GREETINGS_PER_LINE, GreetingFilter};
 use super::host_log::HostLog;
 use super::line::Line;
 use super::outcome::{CommandEnd, HostOutcome};
@@ -129,7 +129,7 @@ struct RunningCommand<'a> {
     channel: Channel<Msg>,
     stdout: Capture,
     stderr: Capture,
-    /// One for each of [`STREAMS`], until the greeting has come.
+    /// One for each of [`STREAMS`], until all greetings have come.
     filters: Option<[GreetingFilter<'a>; 2]>,
     code: Option<i32>,
     /// The host refused to run the command.
@@ -152,7 +152,10 @@ impl RunningCommand<'_> {
             in_time = run => (!in_time).then_some(CommandEnd::TimedOut(limits.timeout.as_secs())),
             () = limits.stop.cancelled() => Some(CommandEnd::Stopped),
         };
-        if end.is_none() && self.filters.iter().flatten().any(|filter| filter.is_rejection_of(&line.text)) {
+        if end.is_none()
+            && self.greetings() == 0
+            && self.filters.iter().flatten().any(|filter| filter.is_rejection_of(&line.text))
+        {
             return HostOutcome::without_output(CommandEnd::RejectedByShell);
         }
         let (end, may_still_run) = match (end, self.code) {
@@ -229,11 +232,15 @@ impl RunningCommand<'_> {
     fn output(&mut self, kind: OutputType, data: &[u8]) {
         let Some([stdout, stderr]) = &mut self.filters else { return self.keep(kind, data) };
         let filter = if kind == OutputType::Stderr { stderr } else { stdout };
-        let (data, has_greeted) = (filter.push(data), filter.has_greeted());
+        let data = filter.push(data);
         self.keep(kind, &data);
-        if has_greeted {
+        if self.greetings() >= GREETINGS_PER_LINE {
             self.stop_filtering();
         }
+    }
+
+    fn greetings(&self) -> usize {
+        self.filters.iter().flatten().map(GreetingFilter::greetings).sum()
     }
 
     fn stop_filtering(&mut self) {

@@ -8,10 +8,12 @@ use tokio_util::sync::CancellationToken;
 /// Prints [`GREETING`]. A host that merely echoes the line doesn't.
 pub const GREET: &str = r"printf '\036%s\036' squall-sh";
 const GREETING: &[u8] = b"\x1esquall-sh\x1e";
+/// A line greets on each stream. A wrapper on the host may drop one of them, or merge both.
+pub const GREETINGS_PER_LINE: usize = 2;
 
 /// Makes csh print [`CSH_GREETING`] and run nothing else. Only csh keeps both backslashes, and takes the rest of the line
-/// for a comment instead of rejecting it.
-pub const LEAVE_CSH: &str = r#"[ "\\" = \\ ] || exec printf '\036%s\036' squall-csh; : csh#; "#;
+/// for a comment instead of rejecting it. Other shells never expand the word with `#`, which zsh may take for a pattern.
+pub const LEAVE_CSH: &str = r#"[ "\\" = \\ ] || exec printf '\036%s\036' squall-csh#; "#;
 const CSH_GREETING: &[u8] = b"\x1esquall-csh\x1e";
 
 /// A syntax error in fish, which then runs nothing.
@@ -34,39 +36,42 @@ impl Proof {
     }
 }
 
-/// Takes the greeting out of one stream, where it follows whatever the login shell prints at its start.
+/// Takes the greetings out of one stream, where they follow whatever the login shell prints at its start.
 pub struct GreetingFilter<'a> {
     proof: &'a Proof,
     /// Output that may turn out to be a greeting, or a login shell's rejection of the line.
     held: Vec<u8>,
-    has_greeted: bool,
+    greetings: usize,
 }
 
 impl<'a> GreetingFilter<'a> {
     pub const fn new(proof: &'a Proof) -> Self {
-        Self { proof, held: Vec::new(), has_greeted: false }
+        Self { proof, held: Vec::new(), greetings: 0 }
     }
 
-    pub const fn has_greeted(&self) -> bool {
-        self.has_greeted
+    pub const fn greetings(&self) -> usize {
+        self.greetings
     }
 
     /// Returns the output that is known to be the command's.
     pub fn push(&mut self, data: &[u8]) -> Vec<u8> {
         self.held.extend(data);
-        if self.has_greeted {
-            return self.finish();
-        }
-        if let Some(at) = find(&self.held, GREETING) {
+        while self.greetings < GREETINGS_PER_LINE
+            && let Some(at) = find(&self.held, GREETING)
+        {
             self.held.drain(at..at + GREETING.len());
-            self.has_greeted = true;
+            self.greetings += 1;
             self.proof.0.cancel();
-            return self.finish();
         }
+        let awaited: &[&[u8]] = match self.greetings {
+            0 => &[GREETING, CSH_GREETING, FISH_ERROR],
+            GREETINGS_PER_LINE => return self.finish(),
+            _ => &[GREETING],
+        };
         let end = self.held.len();
-        let may_greet =
-            |at: &usize| [GREETING, CSH_GREETING, FISH_ERROR].iter().any(|text| text.starts_with(&self.held[*at..]));
-        let error = find(&self.held, FISH_ERROR).filter(|_| end <= MAX_FISH_ERROR_BYTES);
+        let may_greet = |at: &usize| awaited.iter().any(|text| text.starts_with(&self.held[*at..]));
+        let may_reject = self.greetings == 0 && end <= MAX_FISH_ERROR_BYTES;
+        let error = may_reject.then(|| find(&self.held, FISH_ERROR)).flatten();
         let from = error.or_else(|| (end.saturating_sub(CSH_GREETING.len())..end).find(may_greet)).unwrap_or(end);
         self.held.drain(..from).collect()
     }
@@ -107,7 +112,7 @@ mod tests {
 
     #[test]
     fn only_the_greeting_is_removed_however_the_output_is_split() {
-        for greeting in [GREETING, b""] {
+        for greeting in [GREETING, &GREETING.repeat(2), b""] {
             let stream = [b"motd\x1esq\n", greeting, b"fish: text\x1e"].concat();
             for size in 1..=stream.len() {
                 let proof = Proof::default();
@@ -116,7 +121,7 @@ mod tests {
                 assert!(!filter.is_rejection_of("uptime"));
                 output.extend(filter.finish());
                 assert_eq!(output, b"motd\x1esq\nfish: text\x1e");
-                assert_eq!(proof.is_given(), greeting == GREETING);
+                assert_eq!(proof.is_given(), !greeting.is_empty());
             }
         }
     }

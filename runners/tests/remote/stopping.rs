@@ -146,3 +146,38 @@ async fn missing_directory_runs_nothing_and_commands_stop_in_any_login_shell() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn background_jobs_outlive_sudo_and_hangups_can_be_trapped() {
+    for defaults in ["!use_pty", "use_pty"] {
+        let Some(host) = Host::new("", "NOPASSWD: ALL", defaults).await else { return };
+        std::fs::write(host.sshd.at("reload"), "trap 'echo reloaded' HUP; kill -HUP $$").unwrap();
+        for (before, reloads) in [("sh reload", defaults == "!use_pty"), ("sh reload; : HUP", true)] {
+            let cmd = format!("{before}; sh job >/dev/null 2>&1 & exit 3");
+            let (_, result) = host.bed.run("core.remote", host.parameters(&json!({"sudo": true, "cmd": cmd}))).await;
+            let (stdout, result) = (if reloads { "reloaded" } else { "" }, &result["127.0.0.1"]);
+            assert!(result["return_code"] == 3 && result["stdout"] == stdout, "{defaults}, {cmd}: {result}");
+            std::fs::write(host.sshd.at("go"), "").unwrap();
+            let what = format!("the job finishes with {defaults} after {before}");
+            eventually(&what, || async { std::fs::remove_file(host.sshd.at("finished")).ok() }).await;
+            std::fs::remove_file(host.sshd.at("go")).unwrap();
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn commands_run_and_stop_behind_wrappers_and_in_zsh_with_extended_patterns() {
+    for (shell, redirection, stdout, stderr) in [
+        ("sh", "2>/dev/null", "out", ""),
+        ("sh", ">/dev/null", "", "err"),
+        ("sh", "2>&1", "out\nerr", ""),
+        ("zsh -o extendedglob", "", "out", "err"),
+    ] {
+        let config = format!("ForceCommand {shell} -c \"$SSH_ORIGINAL_COMMAND\" {redirection}");
+        let Some(host) = Host::new(&config, "NOPASSWD: ALL", "use_pty").await else { return };
+        let (_, result) = host.bed.run("core.remote", host.parameters(&json!({"cmd": "echo out; echo err >&2"}))).await;
+        let result = &result["127.0.0.1"];
+        assert!(result["stdout"] == stdout && result["stderr"] == stderr, "{config}: {result}");
+        host.assert_stops(json!({})).await;
+    }
+}
