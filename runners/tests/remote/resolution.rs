@@ -110,6 +110,14 @@ async fn changes_apply_to_the_next_execution() {
 }
 
 #[tokio::test]
+async fn folder_that_an_include_matches_is_skipped() {
+    let files = Files::new("Include DIR/*.conf\n");
+    std::fs::create_dir(files.directory.path().join("old.conf")).unwrap();
+    files.write("web.conf", "Port 7");
+    assert_eq!(files.route(json!({"hosts": "web"})).await, "stanley@web:7");
+}
+
+#[tokio::test]
 async fn parameters_come_before_the_configuration() {
     let files = Files::new("Host b\n Port 99\n User bob\n HostName 10.0.0.2\nHost door\n User porter\n ProxyJump b");
     let planned = files.plan(json!({"hosts": "a:1, b, b, x@c, y@c, z@[::1]:2", "username": null, "port": null})).await;

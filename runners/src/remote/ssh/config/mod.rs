@@ -89,7 +89,7 @@ pub async fn check_config(file: &Path) -> Result<ConfigState, ConfigError> {
     snapshot.resolve(&probe()).await?;
     match openssh::included_files(&snapshot.main, &probe()).await {
         Err(ConfigError::NoClient) => Ok(ConfigState::ReadByNode),
-        files => Ok(ConfigState::ReadByOpenSsh { included_files: files?.len() }),
+        files => files.map(|_| ConfigState::ReadByOpenSsh { included_files: snapshot.included.len() }),
     }
 }
 
@@ -124,7 +124,11 @@ impl Resolver {
                 paths => paths?,
             };
             for path in paths {
-                included.extend(SourceFile::read(path).await?);
+                match SourceFile::read(path).await {
+                    // OpenSSH lists a folder that a pattern matches, and reads nothing from it.
+                    Err(ConfigError::Unreadable { error, .. }) if error.kind() == io::ErrorKind::IsADirectory => {}
+                    file => included.extend(file?),
+                }
             }
         }
         let mut latest = self.latest.lock();
