@@ -105,6 +105,20 @@ pub(super) fn open_quote(mut quote: Option<char>, brackets: &mut Vec<char>, text
     quote
 }
 
+/// Returns each `quote` in a text as `true` if it is escaped, and so is part of a string.
+pub(super) fn quotes(text: &str, quote: char) -> impl Iterator<Item = bool> {
+    let mut letters = text.chars();
+    std::iter::from_fn(move || {
+        loop {
+            match letters.next()? {
+                '\\' if letters.next()? == quote => return Some(true),
+                letter if letter == quote => return Some(false),
+                _ => {}
+            }
+        }
+    })
+}
+
 /// Returns `true` for a text such as `", "`, which ends a string and begins another one.
 pub(super) fn is_separator(text: &str, quote: char) -> bool {
     text.split_once(quote).is_some_and(|(_, after)| after.trim_start().starts_with([',', ':', ']', '}']))

@@ -17,11 +17,14 @@ const KEYWORDS: [&str; 7] = ["if", "else", "and", "or", "not", "in", "is"];
 type Tokens<'t> = [Token<'t>];
 
 /// The place of an expression.
+#[derive(Clone, Copy)]
 pub(super) struct InString<'a> {
     /// The whole template.
     pub text: &'a str,
     pub quote: char,
     pub is_in_list: bool,
+    /// Set between quotes that are part of the string, as in `Hosts "{{ … }}" failed`. A separator there is text too.
+    pub is_quoted: bool,
     pub escaped_names: &'a HashSet<&'a str>,
     pub separated_names: &'a HashMap<&'a str, Binding>,
 }
@@ -42,7 +45,31 @@ impl InString<'_> {
 
     /// Returns `Some` if the value of these tokens may have separators.
     pub fn separators(&self, tokens: &Tokens<'_>) -> Option<Binding> {
-        (0..tokens.len()).filter_map(|at| self.separator(tokens, at)).max_by_key(|binding| *binding == Binding::Lost)
+        let all = (0..tokens.len()).filter_map(|at| self.separator(tokens, at));
+        all.max_by_key(|binding| *binding == Binding::Lost).filter(|_| !self.is_quoted)
+    }
+
+    /// Returns `true` if these tokens themselves put their separators between quotes, as `'"%s"' % names | join('", "')` does.
+    pub fn quotes_separators(&self, tokens: &Tokens<'_>) -> bool {
+        let listed = InString { is_in_list: true, ..*self };
+        let Some(first) = (0..tokens.len()).find(|at| listed.separator(tokens, *at).is_some()) else { return false };
+        let mut is_open = false;
+        for (at, token) in tokens[..first].iter().enumerate() {
+            let text = match token.kind {
+                Kind::String => decode(&token.text[1..token.text.len() - 1]),
+                Kind::Text => decode(token.text),
+                _ => continue,
+            };
+            // A quote that the author has escaped stays in its string without help.
+            let quotes = text.replace(&format!("\\{}", self.quote), "").matches(self.quote).count();
+            let after = [1, 2].map(|next| tokens.get(at + next).map_or("", |token| token.text));
+            match (token.kind, after) {
+                (Kind::String, ["%", _] | ["|" | ".", "format"]) if quotes > 0 => return true,
+                (Kind::Text, _) | (_, ["~" | "+", _]) => is_open ^= quotes % 2 == 1,
+                _ => {}
+            }
+        }
+        is_open
     }
 
     fn separator(&self, tokens: &Tokens<'_>, at: usize) -> Option<Binding> {
@@ -51,9 +78,12 @@ impl InString<'_> {
             (Kind::String, [.., name, open]) if open.text == "(" && SEARCHING.contains(&name.text) => None,
             (Kind::String, _) => {
                 // In a mapping, a comma alone makes no member, so the quotes around it are text.
-                let fits = self.is_in_list
-                    || tokens.iter().any(|token| token.kind == Kind::String && token.text.contains([':', '}']));
-                (fits && is_separator(&decode(&text[1..text.len() - 1]), self.quote)).then_some(Binding::Followed)
+                let separates = |text: &str| is_separator(&decode(&text[1..text.len() - 1]), self.quote);
+                let makes_member = |token: &Token<'_>| {
+                    token.kind == Kind::String && token.text.contains([':', '}']) && separates(token.text)
+                };
+                (separates(text) && (self.is_in_list || self.is_quoted || tokens.iter().any(makes_member)))
+                    .then_some(Binding::Followed)
             }
             (Kind::Word, [.., sign]) if matches!(sign.text, "." | "|") => None,
             (Kind::Word, _) if tokens.get(at + 1).is_none_or(|next| next.text != "=") => {

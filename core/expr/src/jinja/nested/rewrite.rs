@@ -4,7 +4,7 @@
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
-use super::escapes::{RAW, open_quote};
+use super::escapes::{RAW, open_quote, quotes};
 use super::expression::{Binding, InString};
 use super::separators::MARKED;
 use crate::jinja::tokens::{Kind, Token, is_assignment, replace_parts, tokens};
@@ -24,6 +24,8 @@ struct Rewriter<'a> {
     tokens: &'a [Token<'a>],
     /// Quote of the string that is open.
     quote: Option<char>,
+    /// Set between two quotes that are part of the open string.
+    is_quoted: bool,
     blocks: Vec<Block>,
     /// Variables and macros whose values have escapes.
     escaped_names: HashSet<&'a str>,
@@ -40,6 +42,7 @@ pub(super) fn rewrite(text: &str) -> Option<String> {
         text,
         tokens,
         quote: None,
+        is_quoted: false,
         blocks: Vec::new(),
         escaped_names: HashSet::new(),
         separated_names: HashMap::new(),
@@ -49,7 +52,7 @@ pub(super) fn rewrite(text: &str) -> Option<String> {
     let (mut start, mut has_tag_in_string) = (0, false);
     for (at, token) in tokens.iter().enumerate() {
         match token.kind {
-            Kind::Text => rewriter.quote = open_quote(rewriter.quote, &mut rewriter.brackets, token.text),
+            Kind::Text => rewriter.on_text(at),
             Kind::Start => {
                 start = at;
                 has_tag_in_string |= rewriter.quote.is_some();
@@ -63,13 +66,31 @@ pub(super) fn rewrite(text: &str) -> Option<String> {
 }
 
 impl<'a> Rewriter<'a> {
-    fn in_string(&self) -> InString<'_> {
-        InString {
+    /// Returns the place of these tokens.
+    fn in_string(&self, tokens: &[Token<'_>]) -> InString<'_> {
+        let place = InString {
             text: self.text,
             quote: self.quote.unwrap_or('"'),
             is_in_list: self.brackets.last() != Some(&'{'),
+            is_quoted: self.is_quoted,
             escaped_names: &self.escaped_names,
             separated_names: &self.separated_names,
+        };
+        InString { is_quoted: self.is_quoted || place.quotes_separators(tokens), ..place }
+    }
+
+    fn on_text(&mut self, at: usize) {
+        let text = self.tokens[at].text;
+        self.quote = open_quote(self.quote, &mut self.brackets, text);
+        let Some(quote) = self.quote else {
+            self.is_quoted = false;
+            return;
+        };
+        let is_open = quotes(text, quote).fold(self.is_quoted, |is_open, is_escaped| is_escaped && !is_open);
+        if quotes(text, quote).next().is_some() {
+            // A quote that nothing closes, as in `5" disks`, encloses nothing.
+            let later = self.tokens[at + 1..].iter().filter(|token| token.kind == Kind::Text);
+            self.is_quoted = is_open && later.flat_map(|token| quotes(token.text, quote)).next() == Some(true);
         }
     }
 
@@ -82,9 +103,9 @@ impl<'a> Rewriter<'a> {
         let place = first.start..last.end();
         if self.is_raw() {
             self.changes.push((place.clone(), format!("({})|{RAW}", &self.text[place])));
-        } else if self.in_string().has_escapes(expression) {
+        } else if self.in_string(expression).has_escapes(expression) {
             // The empty tags keep the signs that control whitespace.
-            self.changes.push((place, format!("'' }}}}{}{{{{ ''", self.in_string().print(expression))));
+            self.changes.push((place, format!("'' }}}}{}{{{{ ''", self.in_string(expression).print(expression))));
         }
     }
 
@@ -108,12 +129,13 @@ impl<'a> Rewriter<'a> {
             "endfilter" => {
                 let Some(block) = self.blocks.pop() else { return };
                 let end = self.tokens[block.tag.end - 1].end();
+                let body = &self.tokens[block.tag.start..tag.start];
+                let place = self.in_string(body);
                 if self.is_raw() {
                     self.changes.push((end..end, format!("|{RAW}")));
-                } else if self.in_string().has_escapes(&self.tokens[block.tag.start..tag.start]) {
-                    let lost =
-                        self.in_string().separators(&self.tokens[block.tag.start..tag.start]).map(|_| Binding::Lost);
-                    self.changes.push((end..end, format!("|{}", self.in_string().filter(&[], lost))));
+                } else if place.has_escapes(body) {
+                    let filter = place.filter(&[], place.separators(body).map(|_| Binding::Lost));
+                    self.changes.push((end..end, format!("|{filter}")));
                 }
             }
             _ => {}
@@ -124,17 +146,17 @@ impl<'a> Rewriter<'a> {
     fn bind(&mut self, tag: &[Token<'a>], value: &[Token<'_>]) {
         let targets = tag.iter().skip(1).take_while(|token| !matches!(token.text, "=" | "in" | "(" | "|"));
         let targets = targets.filter(|token| token.kind == Kind::Word).map(|token| token.text);
-        if self.in_string().has_other_escapes(value) {
+        if self.in_string(value).has_other_escapes(value) {
             self.escaped_names.extend(targets.clone());
         }
         let former = targets.clone().find_map(|name| self.separated_names.get(name).copied());
-        match (self.in_string().separators(value).or(former), tag) {
+        match (self.in_string(value).separators(value).or(former), tag) {
             (None, _) => {}
             (Some(Binding::Followed), [keyword, name, sign, value @ ..])
                 if (keyword.text, sign.text) == ("set", "=") =>
             {
                 // First, because the value may read the variable's former value.
-                let marked = format!("set {MARKED}_{} = {} %}}{{% ", name.text, self.in_string().marked(value));
+                let marked = format!("set {MARKED}_{} = {} %}}{{% ", name.text, self.in_string(value).marked(value));
                 self.changes.push((keyword.start..keyword.start, marked));
                 self.separated_names.insert(name.text, Binding::Followed);
             }

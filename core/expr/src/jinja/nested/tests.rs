@@ -131,6 +131,36 @@ fn templates_for_stackstorm_keep_their_values() {
 }
 
 #[test]
+fn separators_between_quotes_of_the_text_are_text() {
+    let vars = json!({"l": ["a", "b"], "d": {"a": "b"}});
+    for template in [
+        r#"Hosts "{{ l | join('", "') | truncate(80) }}" failed: 2"#,
+        r#"Hosts "{{ l | join('", "') }}" failed: 2"#,
+        r#"Hosts "{{ (l | join('", "'))[:3] }} "b" failed: 2"#,
+        r#"Hosts "{% for a in l %}{{ a }}{{ '", "' if not loop.last }}{% endfor %}" failed: 2"#,
+        r#"Hosts "{{ d | items | map('join', '": "') | join('", "') | replace(':', ',') }}" failed: 2"#,
+        r#"{% set s = l | join('", "') | trim %}Hosts "{{ s }}" failed: 2"#,
+        r#"{% set s %}"{{ l | join('", "') }}"{% endset %}Hosts {{ s }} failed: 2"#,
+        r#"{% filter trim %}Hosts "{{ l | join('", "') }}" failed: 2{% endfilter %}"#,
+        r#"{{ 'Hosts "' ~ l | join('", "') ~ '" failed: 2' }}"#,
+        r#"{{ ('Hosts "' ~ l | join('", "') ~ '" failed: 2') | truncate(80) }}"#,
+        r#"{{ 'Hosts "%s" failed: 2' % (l | join('", "')) }}"#,
+        r#"{{ 'Hosts "{}" failed: 2'.format('", "'.join(l)) }}"#,
+    ] {
+        let text = r#"Hosts "a", "b" failed: 2"#;
+        assert_eq!(parameter(&json!([template]), &vars), json!([text]), "{template}");
+        assert_eq!(parameter(&json!({"k": template}), &vars), json!({"k": text}), "{template}");
+    }
+    for (template, expected) in [
+        (json!([r#"5" {{ l | join('", "') | trim }}"#, r#"""#]), json!([r#"5" a"#, "b", r#"""#])),
+        (json!([r#""x" {{ l | join('", "') | trim }} "y""#]), json!([r#""x" a"#, r#"b "y""#])),
+        (json!([r#""{{ l[0] }}""#, r#"{{ l | join('", "') | trim }}"#]), json!([r#""a""#, "a", "b"])),
+    ] {
+        assert_eq!(parameter(&template, &vars), expected, "{template}");
+    }
+}
+
+#[test]
 fn separators_that_cannot_be_followed_are_errors() {
     let vars = json!({"l": ["a", "b"]});
     for template in [r#"{% set y %}{{ l | join('","') }}{% endset %}{{ y }}"#, r#"{{ (l | join('","'))[:3] }}"#] {
