@@ -46,7 +46,7 @@ impl DiskWatch {
         }
     }
 
-    /// Returns the space, and what is missing to restore the reserve. Blocks.
+    /// Returns the space, and what must be freed on a full disk. Blocks.
     fn measure(&self) -> Option<(Space, Option<u64>)> {
         let space = Space::of(&self.dir)?;
         let missing = self.reserve.and_then(|size| {

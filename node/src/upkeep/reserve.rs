@@ -13,6 +13,10 @@ const INTACT: &str = "reserve";
 /// The file's name while the disk counts as full.
 pub const IN_USE: &str = "reserve.in-use";
 
+/// The disk counts as full once less than one part in this many of the reserve's size is free beside it. It has room
+/// again with twice as much.
+const FULL_DIVISOR: u64 = 16;
+
 /// Bytes of a file system.
 #[derive(Debug, Clone, Copy)]
 pub struct Space {
@@ -35,19 +39,22 @@ impl Space {
 }
 
 /// Creates, releases or restores a reserve of `size` bytes. While it is in use, returns the number of bytes that must be
-/// freed to restore it.
+/// freed before the disk no longer counts as full.
 pub fn adjust(dir: &Path, size: u64, usable: u64) -> io::Result<Option<u64>> {
     let (intact, in_use) = (dir.join(INTACT), dir.join(IN_USE));
     let length = |path: &Path| fs::metadata(path).ok().map(|file| file.len());
-    let missing = |held: u64| (size + size / 2).saturating_sub(usable.saturating_add(held));
+    let full_below = size / FULL_DIVISOR;
+    let missing = |held: u64| (size + 2 * full_below).saturating_sub(usable.saturating_add(held));
+    // The reserve grows only with room to spare, so that it is never what fills the disk.
+    let has_room = |held: u64| usable.saturating_add(held) >= size + size / 2;
     match (length(&intact), length(&in_use)) {
         (_, Some(held)) if missing(held) > 0 => return Ok(Some(missing(held))),
-        (_, Some(_)) => fs::rename(in_use, &intact).and_then(|()| allocate(&intact, size))?,
-        (Some(held), None) if usable < size / 4 => {
+        (_, Some(_)) => fs::rename(in_use, intact)?,
+        (Some(held), None) if usable < full_below => {
             File::options().write(true).open(&intact)?.set_len(held / 2)?;
             return fs::rename(intact, in_use).map(|()| Some(missing(held)));
         }
-        (held, None) if held.unwrap_or(0) != size && missing(held.unwrap_or(0)) == 0 => allocate(&intact, size)?,
+        (held, None) if held.unwrap_or(0) != size && has_room(held.unwrap_or(0)) => allocate(&intact, size)?,
         _ => {}
     }
     Ok(None)
@@ -83,14 +90,17 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let held = || fs::read_dir(&dir).unwrap().map(|entry| entry.unwrap().metadata().unwrap().len()).sum::<u64>();
         for (usable, missing, bytes) in [
-            (100, None, 0),
-            (1_500, None, 1_000),
-            (250, None, 1_000),
-            (0, Some(500), 500),
-            (999, Some(1), 500),
-            (1_000, None, 1_000),
+            (790, None, 0),
+            (960, None, 640),
+            (150, None, 640),
+            (40, None, 640),
+            (0, Some(80), 320),
+            (399, Some(1), 320),
+            (400, None, 320),
+            (639, None, 320),
+            (640, None, 640),
         ] {
-            assert_eq!((adjust(dir.path(), 1_000, usable).unwrap(), held()), (missing, bytes), "{usable}");
+            assert_eq!((adjust(dir.path(), 640, usable).unwrap(), held()), (missing, bytes), "{usable}");
         }
     }
 }
