@@ -84,6 +84,35 @@ async fn restart_names_the_job_in_its_way_and_ends_none() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn warnings_of_the_node_skip_routes_for_some_packs_or_actions() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let limits = [("NODE__RESTART_WAIT", "200ms"), ("NODE__RESTART_HOLD", "200ms")];
+    let bed = Bed::start(options(&limits)).await?;
+    bed.api.post("/v1/packs", &json!({"ref": "shop"})).await?;
+    let routes = [
+        ("all", json!(["*"]), json!([])),
+        ("pack", json!([]), json!([])),
+        ("action", json!(["*"]), json!(["core.local"])),
+    ];
+    for (name, packs, actions) in &routes {
+        let mail = smtp.route(&format!("{name}@example.test"));
+        let route = json!({"name": name, "mail": mail, "events": ["failed"], "packs": packs, "actions": actions});
+        set_files(&bed, json!({format!("routes/{name}.yaml"): route})).await?;
+    }
+    let (_, _gate) = long_job(&bed).await?;
+    squall(&bed, "restart --no-wait")?;
+    smtp.wait_for("Restart blocked").await;
+    squall(&bed, "restart --cancel")?;
+    // The messages of a route arrive in order.
+    for (name, ..) in routes {
+        bed.notify(&format!("ops.{name}"), &format!("Last for {name}"), "text").await?;
+        smtp.wait_for(&format!("Last for {name}")).await;
+    }
+    assert_eq!(smtp.mails().iter().filter(|mail| mail.subject.contains("Restart blocked")).count(), 1);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn held_actions_run_after_the_restart() -> Result<()> {
     let mut bed = Bed::start(options(&[("NODE__RESTART_WAIT", "0ms")])).await?;
     let (job, gate) = long_job(&bed).await?;

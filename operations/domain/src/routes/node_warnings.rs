@@ -5,13 +5,16 @@ use std::time::Duration;
 use model::cluster::node_warning::{NodeWarning, ReportedWarning, WarningTopic};
 use model::outbox::{Notification, NotificationKind};
 use model::route::RouteEvent;
-use model::{Execution, Id, OutboxMessage, Route};
-use store::{Batch, StoreExt};
+use model::{Execution, Id, OutboxMessage, Pack, Route};
+use store::{Batch, Query, StoreExt};
 
 use super::messages::{facts, time};
 use crate::{Feature, Result, Services};
 
 const REMINDER_INTERVAL: Duration = Duration::from_secs(24 * 3600);
+
+/// Packs that every installation has.
+const STANDARD_PACKS: [&str; 6] = ["chatops", "core", "debug", "default", "linux", "packs"];
 
 /// Tells routes that a warning has begun, changed or ended, and reminds them daily. It can be repeated at any time.
 pub async fn report(services: &Services, node: &str, topic: WarningTopic, warning: Option<&NodeWarning>) -> Result<()> {
@@ -55,13 +58,25 @@ pub async fn report(services: &Services, node: &str, topic: WarningTopic, warnin
     Ok(())
 }
 
-/// Returns the routes with the event `node`. Without any, the people who hear of failures are told.
+/// Returns the routes with the event `node`. Without any, the people who hear of all failures are told. A route for only some
+/// packs or actions may lead to outsiders.
 async fn audience(services: &Services) -> Result<Vec<Route>> {
     let (routes, teams) = (services.catalog.routes().await?, services.rbac.teams().await?);
     let candidates = || routes.iter().filter(|route| route.enabled && teams.of_pack(&route.pack).is_none());
     let mut chosen = Vec::from_iter(candidates().filter(|route| route.reports(RouteEvent::Node)));
     if chosen.is_empty() {
-        chosen.extend(candidates().filter(|route| route.reports(RouteEvent::Failed) && route.is_read_by_people()));
+        let mut packs = services.store.find_all::<Pack>(&Query::all()).await?;
+        packs.retain(|pack| !STANDARD_PACKS.contains(&pack.reference.as_str()));
+        let covers_everything = |route: &Route| {
+            let has_all_actions = |pack: &str| {
+                let starts_all = |prefix: &str| format!("{pack}.").starts_with(prefix);
+                route.actions.is_empty() || route.actions.iter().any(|actions| actions.prefix().is_some_and(starts_all))
+            };
+            let mut names = packs.iter().map(|pack| pack.reference.as_str()).chain([route.pack.as_str()]);
+            names.all(|pack| route.covers(pack) && has_all_actions(pack))
+        };
+        let for_failures = candidates().filter(|route| route.reports(RouteEvent::Failed) && route.is_read_by_people());
+        chosen.extend(for_failures.filter(|route| covers_everything(route)));
     }
     Ok(chosen.into_iter().map(|route| Route::clone(route)).collect())
 }
