@@ -14,6 +14,13 @@ const MAX_NAMED_FILES: usize = 5;
 /// Extension of a directory that a link has replaced.
 const KEPT: &str = "before-squall";
 
+/// Extensions of the files that programs and editors leave behind, and names of their folders.
+const LEFTOVERS: [&str; 12] =
+    ["bak", "cache", "err", "lock", "log", "logs", "orig", "out", "pid", "retry", "swp", "tmp"];
+/// Folders of a pack in which any file may be content.
+const CONTENT_FOLDERS: [&str; 9] =
+    ["actions", "aliases", "lib", "policies", "routes", "rules", "sensors", "triggers", "webhooks"];
+
 /// One of StackStorm's directories, and the node's counterpart. All methods block.
 #[derive(Debug, Clone)]
 pub struct Counterpart {
@@ -31,13 +38,15 @@ impl Counterpart {
         if !self.theirs.is_dir() || self.is_linked() {
             return None;
         }
-        let changed = files(&self.theirs).filter(|path| {
+        let changed = files(&self.theirs).filter(|path| self.is_content(path)).filter(|path| {
             let (theirs, ours) = (self.theirs.join(path), self.ours.join(path));
             modified(&self.theirs, path) > modified(&self.ours, path) && !is_equal(&theirs, &ours)
         });
         // Deleting an assignment takes a user's roles away. Other files may well exist only here.
         let deleted = files(&self.ours).take_while(|_| self.theirs.ends_with("rbac")).filter(|path| {
-            !self.theirs.join(path).exists() && modified(&self.theirs, path) > modified(&self.ours, path)
+            self.is_content(path)
+                && !self.theirs.join(path).exists()
+                && modified(&self.theirs, path) > modified(&self.ours, path)
         });
         let deleted = deleted.map(|path| format!("the lack of {} (copy it there to keep it)", path.display()));
         let names = Vec::from_iter(changed.map(|path| path.display().to_string()).chain(deleted).take(MAX_NAMED_FILES));
@@ -49,6 +58,25 @@ impl Counterpart {
                 names.join(", ")
             )
         })
+    }
+
+    /// Returns `true` for a file that a reload or an action may need, unlike a log, a backup or a stray note.
+    fn is_content(&self, path: &Path) -> bool {
+        let parts = Vec::from_iter(path.iter().map(|part| part.to_string_lossy()));
+        let extension = path.extension().unwrap_or_default().to_string_lossy();
+        let is_yaml = matches!(&*extension, "yaml" | "yml");
+        if !self.theirs.ends_with("packs") {
+            return is_yaml;
+        }
+        let [_pack, folders @ .., name] = &parts[..] else { return false };
+        if is_yaml || matches!(&*extension, "py" | "sh") || name == "requirements.txt" {
+            return true;
+        }
+        // A rotated log has a name such as `job.log.1` or `job.log-20270101.gz`.
+        let mut words = name.split(['.', '-']).skip(1).chain(folders.iter().map(|folder| &**folder));
+        let is_leftover = name.ends_with('~') || words.any(|word| LEFTOVERS.contains(&word));
+        let is_in_content = folders.first().is_some_and(|folder| CONTENT_FOLDERS.contains(&&**folder));
+        !is_leftover && (is_in_content || self.ours.join(path).exists())
     }
 
     /// Makes StackStorm's path a link. Returns the new name of what was there.
@@ -108,4 +136,36 @@ fn modified(root: &Path, path: &Path) -> Option<std::time::SystemTime> {
 fn is_equal(one: &Path, other: &Path) -> bool {
     let bytes = |path| fs::File::open(path).map(|file| io::BufReader::new(file).bytes().map_while(Result::ok));
     bytes(one).is_ok_and(|one| bytes(other).is_ok_and(|other| one.eq(other)))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::{Duration, SystemTime};
+
+    use super::*;
+
+    #[test]
+    fn only_changes_to_content_count() {
+        let content = "packs/ops/pack.yaml packs/ops/actions/report packs/ops/actions/mail.j2 packs/ops/lib/log/a.py \
+                       packs/ops/requirements.txt packs/ops/files/imported.sql configs/ops.yaml rbac/roles/a.yaml";
+        let others = "packs/install.log packs/notes.yaml packs/ops/run.log packs/ops/actions/run.log.1 packs/ops/state.json \
+                      packs/ops/actions/nohup.out packs/ops/actions/logs/today packs/ops/rules/a.yaml~ \
+                      packs/ops/imported.log configs/ops.yaml.bak configs/reload.log rbac/README";
+        for (paths, counts) in [(content, true), (others, false)] {
+            for (directory, path) in paths.split(' ').filter_map(|path| path.split_once('/')) {
+                let root = tempfile::tempdir().unwrap();
+                let pair = Counterpart { theirs: root.path().join(directory), ours: root.path().join("ours") };
+                let write = |file: PathBuf, text: &str| {
+                    fs::create_dir_all(file.parent().unwrap()).unwrap();
+                    fs::write(&file, text).unwrap();
+                    fs::File::open(file).unwrap()
+                };
+                if path.contains("imported") {
+                    write(pair.ours.join(path), "old");
+                }
+                write(pair.theirs.join(path), "new").set_modified(SystemTime::now() + Duration::from_hours(1)).unwrap();
+                assert_eq!(pair.ignored_changes().is_some(), counts, "{directory}/{path}");
+            }
+        }
+    }
 }
