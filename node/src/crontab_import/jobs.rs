@@ -105,7 +105,7 @@ impl<'a> Reader<'a> {
                 return Ok(());
             }
             "TZ" => self.warn("as in cron, TZ applies to the commands but not to their schedules; see --timezone"),
-            _ if content::secret_names::suggests_secret(name) => {
+            _ if content::secret_names::may_be_secret(name) => {
                 self.warn(&format!("{name} looks like a secret, and everyone who may view the pack can read it"));
             }
             _ if value.contains('$') || value.starts_with('~') => {
@@ -132,6 +132,9 @@ impl<'a> Reader<'a> {
             suspects::user_column(&command, self.setting("PATH").unwrap_or_default()).filter(|_| user.is_none());
         if let Some(warning) = suspects::guard(&command).or(column.as_deref()) {
             self.warn(warning);
+        }
+        if let Some(warning) = suspects::api_call(&command) {
+            self.warn(&warning);
         }
         if !input.is_empty() {
             self.warn("as in cron, the text after % is the command's standard input; \\% is a percent sign");

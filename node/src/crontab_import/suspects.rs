@@ -1,5 +1,7 @@
 //! Commands that would fail on every run. Cron hides that, because it ignores exit codes.
 
+use std::fs::File;
+use std::io::Read;
 use std::path::Path;
 
 use super::syntax::is_user_name;
@@ -8,6 +10,8 @@ use super::syntax::is_user_name;
 const BUILTINS: [&str; 11] =
     ["cd", "command", "eval", "exec", "if", "pushd", "source", "time", "type", "until", "while"];
 const USUAL_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+/// The part of a script that is searched for calls of the API.
+const MAX_SCRIPT_BYTES: u64 = 256 * 1024;
 
 /// Returns a warning about a test that ends the job with a failure.
 pub fn guard(command: &str) -> Option<&'static str> {
@@ -34,4 +38,37 @@ pub fn user_column(command: &str, path: &str) -> Option<String> {
     (is_user_name(first) && !is_program(first) && (second.starts_with(['/', '(', '~']) || is_program(second))).then(
         || format!("\"{first}\" isn't a program on this machine; if it is a user, import the file again with --system"),
     )
+}
+
+/// Returns a warning if the command uses Squall's API, or a script on this machine that it names by its full path does.
+pub fn api_call(command: &str) -> Option<String> {
+    let caller = match mentions_api(command) {
+        true => "the command",
+        false => words(command).find(|word| read_script(word).is_some_and(|script| mentions_api(&script)))?,
+    };
+    Some(format!(
+        "{caller} seems to call Squall's API, which the pack's token doesn't permit; add what it needs to `permissions` in \
+         pack.yaml, such as action_execute"
+    ))
+}
+
+fn mentions_api(text: &str) -> bool {
+    let is_client = |word: &str| {
+        let is_st2 = word == "st2" || word.ends_with("bin/st2");
+        is_st2 || ["st2client", "ST2_ACTION_API_URL", "ST2_ACTION_AUTH_TOKEN"].iter().any(|name| word.contains(name))
+    };
+    text.lines().filter(|line| !line.trim_start().starts_with('#')).flat_map(words).any(is_client)
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| c.is_whitespace() || ";&|()<>`'\"".contains(c))
+}
+
+/// Returns the start of the script at an absolute path. Blocks.
+fn read_script(path: &str) -> Option<String> {
+    let path = Some(Path::new(path)).filter(|path| path.is_absolute() && path.is_file())?;
+    let mut bytes = Vec::new();
+    File::open(path).ok()?.take(MAX_SCRIPT_BYTES).read_to_end(&mut bytes).ok()?;
+    let is_script = bytes.starts_with(b"#!") || path.extension().is_some_and(|end| end == "sh" || end == "py");
+    is_script.then(|| String::from_utf8_lossy(&bytes).into_owned())
 }

@@ -11,6 +11,13 @@ pub fn suggests_secret(name: &str) -> bool {
     NAMES.is_match(&name.to_ascii_lowercase())
 }
 
+/// Like [`suggests_secret`], but also accepts any word that ends like a secret, such as `GPGKEY`. That is enough for a
+/// warning, but not for treating the value as a secret.
+pub fn may_be_secret(name: &str) -> bool {
+    static WORDS: LazyLock<Regex> = LazyLock::new(|| pattern("(keys?|keyid|pass|passcode)([^a-z]|$)"));
+    suggests_secret(name) || WORDS.is_match(&name.to_ascii_lowercase().replace("bypass", ""))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -21,7 +28,10 @@ mod tests {
             assert!(suggests_secret(name), "{name}");
         }
         for name in "BYPASS_CACHE PASSIVE OLDPWD --passes KEYBOARD".split(' ') {
-            assert!(!suggests_secret(name), "{name}");
+            assert!(!may_be_secret(name), "{name}");
+        }
+        for name in "GPGKEY KEY KEY_ID LICENSEKEY2 BACKUPPASS".split(' ') {
+            assert!(may_be_secret(name) && !suggests_secret(name), "{name}");
         }
     }
 }

@@ -108,6 +108,22 @@ fn surprising_schedules_are_imported_with_a_warning() -> Result<()> {
 }
 
 #[test]
+fn calls_of_the_api_and_keys_are_pointed_out() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    repo::write(folder.path(), "calls", "#!/bin/sh\nregion=$(st2 key get region)\n")?;
+    repo::write(folder.path(), "plain", "#!/bin/sh\n# st2 runs this.\nls /var/log/st2\n")?;
+    let root = folder.path().display();
+    let crontab = format!(
+        "GPGKEY=1\n@daily /usr/bin/st2 run core.noop\n@daily curl \"$ST2_ACTION_API_URL/keys\"\n@daily nice {root}/calls\n\
+         @daily {root}/plain"
+    );
+    let report = import(folder.path(), &crontab, "jobs", 0)?;
+    assert_eq!(report.matches("seems to call Squall's API").count(), 3, "{report}");
+    assert!(report.contains("GPGKEY looks like a secret") && !report.contains("Line 5"), "{report}");
+    Ok(())
+}
+
+#[test]
 fn lines_that_would_always_fail_are_pointed_out() -> Result<()> {
     for (command, warning) in [
         (r"test -x /bin/true -a \! -d /run/systemd/system && /bin/true", "fails on every run"),
