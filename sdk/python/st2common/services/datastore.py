@@ -19,6 +19,9 @@ __all__ = ["ActionDatastoreService", "BaseDatastoreService", "KeyValuePair", "Da
 
 TIMEOUT_SECONDS = 60
 
+# Starts of the refusals that concern the pack: its `permissions`, and the rights of its team.
+_REFUSALS_OF_PACK = ("The token of this action ", 'User "team:')
+
 
 class DatastoreError(Exception):
     """The API rejected the request or could not be reached."""
@@ -26,6 +29,10 @@ class DatastoreError(Exception):
     def __init__(self, text: str, status: Optional[int] = None) -> None:
         super().__init__(text)
         self.status = status
+
+    def refuses_pack(self) -> bool:
+        """Returns `True` if the pack lacks a permission, whoever runs it."""
+        return self.status == 403 and any(text in str(self) for text in _REFUSALS_OF_PACK)
 
 
 def __getattr__(name: str) -> Any:
@@ -86,12 +93,16 @@ class ActionDatastoreService(BaseDatastoreService):
     def get_value(
         self, name: str, local: bool = True, scope: str = SYSTEM_SCOPE, decrypt: bool = False
     ) -> Optional[str]:
-        """Returns the value, or `None` if it doesn't exist or can't be read."""
+        """Returns the value, or `None` if it doesn't exist or can't be read. Raises `DatastoreError` if the pack may
+        not read it.
+        """
         self._check_scope(scope)
         query = {"decrypt": "true" if decrypt else "false", "scope": scope}
         try:
             found = self._call("GET", self._key_path(name, local), query=query)
         except DatastoreError as error:
+            if error.refuses_pack():
+                raise
             if error.status != 404:
                 self._logger.warning("Could not read the datastore item %s: %s", name, error)
             return None
@@ -118,11 +129,15 @@ class ActionDatastoreService(BaseDatastoreService):
         return True
 
     def delete_value(self, name: str, local: bool = True, scope: str = SYSTEM_SCOPE) -> bool:
-        """Deletes a value. Returns `False` if it doesn't exist or can't be deleted."""
+        """Deletes a value. Returns `False` if it doesn't exist or can't be deleted. Raises `DatastoreError` if the
+        pack may not delete it.
+        """
         self._check_scope(scope)
         try:
             self._call("DELETE", self._key_path(name, local), query={"scope": scope})
         except DatastoreError as error:
+            if error.refuses_pack():
+                raise
             if error.status != 404:
                 self._logger.warning("Could not delete the datastore item %s: %s", name, error)
             return False
