@@ -21,12 +21,12 @@ def main(arguments: List[str]) -> None:
     here = os.path.dirname(os.path.abspath(__file__))
     sys.path[:] = [entry for entry in sys.path if os.path.abspath(entry or ".") != here]
     sys.path.insert(0, os.path.dirname(here))
-    from squall_host import imports, missing_modules
+    from squall_host import base_path, imports, missing_modules
 
     missing_modules.install()
     if arguments and arguments[0].startswith(BASE_PACKAGES):
         imports.base_packages = arguments.pop(0)[len(BASE_PACKAGES) :]
-        imports.add_base_packages(imports.base_packages, len(sys.path))
+        base_path.add(imports.base_packages, len(sys.path))
         imports.offer_distutils()
     mode, rest = (arguments or [""])[0], arguments[1:]
     if mode == "zygote":

@@ -194,14 +194,3 @@ def after_fork() -> None:
     random = sys.modules.get("numpy.random")
     if random is not None and hasattr(random, "seed"):
         random.seed()
-
-
-def add_base_packages(directory: str, latest: int) -> None:
-    """Adds them to the import path, at `latest` or earlier. A self-contained set precedes the operating system's packages."""
-    try:
-        with open(os.path.join(directory, "../../../pyvenv.cfg"), "rb") as settings:
-            is_self_contained = b"include-system-site-packages = false" in settings.read()
-    except OSError:
-        is_self_contained = False
-    of_system = (at for at, path in enumerate(map(str, sys.path)) if path.startswith("/usr/lib") and path.endswith("-packages"))
-    sys.path.insert(min([latest, *of_system]) if is_self_contained else latest, directory)

@@ -20,7 +20,7 @@ from importlib.machinery import ModuleSpec, PathFinder
 from types import FrameType
 from typing import Any, Callable
 
-from squall_host import imports
+from squall_host import base_path, imports
 
 __all__ = ["brings", "expect"]
 
@@ -71,7 +71,7 @@ class _Finder:
             _warn(f"{name} isn't there: the packages available to every pack {answer['reason']}")
         elif _is_for_this_python(directory):
             place = sys.path.index(self._folder) if self._folder in sys.path else len(sys.path)
-            imports.add_base_packages(directory, place)
+            base_path.add(directory, place)
             # For Python programs that the action starts.
             os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, (os.environ.get("PYTHONPATH"), directory)))
         # Last, because other threads continue as soon as the finder is removed.

@@ -209,7 +209,7 @@ impl Requested {
 }
 
 /// Returns `true` if the packages in a directory were installed without regard to the system's.
-pub(super) async fn is_self_contained(packages: &Path) -> bool {
+async fn is_self_contained(packages: &Path) -> bool {
     let settings = tokio::fs::read_to_string(packages.join("../../../pyvenv.cfg")).await;
     settings.is_ok_and(|text| text.contains("include-system-site-packages = false"))
 }

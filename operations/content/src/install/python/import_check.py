@@ -1,7 +1,7 @@
 """Imports the libraries that a pack's files always import, and prints the failures as JSON. Runs none of the files.
 
-Standard input has the pack's `root`, its entry points (`files`), the directory of the `base` packages, and the modules
-of base packages that are still `pending`.
+Standard input has the pack's `root`, its entry points (`files`), the directory of the `base` packages, the source of the
+SDK's module `base_path`, and the modules of base packages that are still `pending`.
 """
 
 import ast
@@ -60,8 +60,9 @@ def main():
     report = os.fdopen(os.dup(1), "w")
     os.dup2(2, 1)
     if request["base"]:
-        of_system = [at for at, path in enumerate(sys.path) if path.startswith("/usr/lib") and path.endswith("-packages")]
-        sys.path.insert(of_system[0] if of_system and request["is_self_contained"] else len(sys.path), request["base"])
+        base_path = {"__name__": "base_path"}
+        exec(request["base_path"], base_path)
+        base_path["add"](request["base"], len(sys.path))
     # A pack may extend its import path to any of its folders.
     own = {name for file in root.rglob("*.py") for name in (file.stem, file.parent.name)}
     found_later = SDK.union(own, request["pending"])

@@ -23,6 +23,8 @@ use crate::system_user::SystemUser;
 const CHECK_TIMEOUT: Duration = Duration::from_secs(120);
 const MAX_REPORT_BYTES: u64 = 1 << 20;
 const MAX_WARNINGS: usize = 10;
+/// Adds the base packages to the import path, as it does for actions.
+const BASE_PATH_MODULE: &str = include_str!("../../../../../sdk/python/squall_host/base_path.py");
 
 #[derive(Deserialize)]
 struct FailedImport {
@@ -65,13 +67,9 @@ async fn check(context: &InstallContext, dir: PackDir, environment: Id) -> io::R
     } else {
         base_packages::in_force(&settings.base_path).await.ok()
     };
-    let is_self_contained = match &base {
-        Some(directory) => base_packages::is_self_contained(directory).await,
-        None => false,
-    };
     let pending = if base.is_none() { base_modules::modules(&settings.base_requirements) } else { Vec::new() };
     let request =
-        json!({"root": root, "files": files, "is_self_contained": is_self_contained, "base": base, "pending": pending})
+        json!({"root": root, "files": files, "base_path": BASE_PATH_MODULE, "base": base, "pending": pending})
             .to_string();
     let args = ["-I", "-B", "-c", include_str!("import_check.py")];
     let mut child = command(&directory.join(PYTHON).to_string_lossy(), &args, context.user.as_ref())
