@@ -51,6 +51,7 @@ mod rights;
 mod runner_types;
 mod schemathesis;
 mod script_actions;
+mod script_packages;
 mod secrets;
 mod sensors;
 mod sign_on;

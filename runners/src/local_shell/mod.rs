@@ -1,5 +1,6 @@
 //! `local-shell-cmd` and `local-shell-script`: run command lines, and scripts of packs, on this node.
 
+mod chosen_python;
 mod packages;
 mod shebang;
 
@@ -41,13 +42,14 @@ impl Runner for LocalShell {
         let file = run.entry_file(&directory)?;
         make_executable(&file).await;
         let first_line = shebang::first_line(&file).await.unwrap_or_default();
-        let packages = match script_packages::takes_any_python(&first_line) {
-            true => Some(Box::pin(Packages::install(run, &file)).await?),
-            false => None,
+        let packages = match script_packages::searched_python(&first_line) {
+            Some(python) => Some(Box::pin(Packages::install(run, &file, python)).await?),
+            None => None,
         };
         let interpreter = match &packages {
             Some(Packages::Stopped(reason)) => return Ok(AttemptOutcome::new(reason.status(), serde_json::json!({}))),
             Some(Packages::Installed(python)) => format!("{} ", quote(&python.to_string_lossy())),
+            Some(Packages::NotInstalled { check, .. }) => format!("{check} && exec "),
             _ => shebang::interpreter(run, &pack_directory, &first_line).await?,
         };
         let command = format!("{interpreter}{}{}", quote(&file.to_string_lossy()), script_arguments(run));

@@ -10,6 +10,7 @@ use tokio::sync::watch;
 
 use super::args::script_variables;
 use super::outcome;
+use super::sudo::RunAs;
 use crate::attempt_files::FileOwner;
 use crate::blocking_read;
 use crate::process::spawn::Environment;
@@ -29,10 +30,8 @@ pub async fn execute(run: &mut Attempt<'_>, command: &str, debug: bool) -> Resul
     let parameters = &run.parameters.runner;
     let sudo = parameters.get("sudo").and_then(Value::as_bool).unwrap_or(false);
     let password = parameters.get("sudo_password").and_then(Value::as_str);
-    let timeout = parameters.get("timeout").and_then(Value::as_u64).unwrap_or(DEFAULT_TIMEOUT);
-    let of_team = run.team_user().await?.map(|user| run.host.users.for_team(user));
-    let is_limited = sudo && run.host.options.limits_sudo_with_rbac && run.services.rbac.is_on();
-    let limited = of_team.or_else(|| is_limited.then(|| run.host.users.with_limited_sudo()));
+    let timeout = timeout_seconds(parameters);
+    let limited = limited_users(run, sudo).await?;
     let users = limited.as_ref().unwrap_or(&run.host.users);
     if !sudo {
         users.check()?;
@@ -86,6 +85,24 @@ pub async fn execute(run: &mut Attempt<'_>, command: &str, debug: bool) -> Resul
         outcome::out_of_memory(&mut ending, group.end(by_force).await);
     }
     Ok(ending)
+}
+
+/// Returns `true` if the command passes through sudo, which sets its own search path.
+pub async fn uses_sudo(run: &Attempt<'_>) -> Result<bool, AttemptError> {
+    let sudo = run.parameters.runner.get("sudo").and_then(Value::as_bool).unwrap_or(false);
+    let limited = limited_users(run, sudo).await?;
+    Ok(limited.as_ref().unwrap_or(&run.host.users).line("", sudo, None).uses_sudo)
+}
+
+/// Returns the users for an action that may not have the node's usual ones.
+async fn limited_users(run: &Attempt<'_>, sudo: bool) -> Result<Option<RunAs>, AttemptError> {
+    let of_team = run.team_user().await?.map(|user| run.host.users.for_team(user));
+    let is_limited = sudo && run.host.options.limits_sudo_with_rbac && run.services.rbac.is_on();
+    Ok(of_team.or_else(|| is_limited.then(|| run.host.users.with_limited_sudo())))
+}
+
+pub fn timeout_seconds(parameters: &Object) -> u64 {
+    parameters.get("timeout").and_then(Value::as_u64).unwrap_or(DEFAULT_TIMEOUT)
 }
 
 /// Returns the rest of a script's command line, after its path.

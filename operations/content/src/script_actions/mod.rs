@@ -91,11 +91,13 @@ pub fn generate(action: &ScriptAction, runner_types: &[&str]) -> Result<ActionFi
 fn check_packages(action: &ScriptAction, script: &Script, problems: &mut Problems) {
     match script_packages::read(&script.text) {
         Err(reason) => problems.warn("script", reason),
-        Ok(packages) if packages.is_empty() || script.language != Some(ScriptLanguage::Python) => {}
+        Ok(packages) if packages.requirements.is_empty() || script.language != Some(ScriptLanguage::Python) => {}
         Ok(_) if action.remote.is_some() => {
             problems.warn("script", "Squall doesn't install packages on remote hosts.".to_owned())
         }
-        Ok(_) if script_packages::takes_any_python(&script.text) => {}
+        Ok(packages) if script_packages::searched_python(&script.text).is_some() => {
+            packages.obstacle().into_iter().for_each(|reason| problems.warn("script", reason));
+        }
         Ok(_) => problems.warn(
             "script",
             "To have its packages installed, change the first line to #!/usr/bin/env python3.".to_owned(),

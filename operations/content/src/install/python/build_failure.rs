@@ -56,7 +56,7 @@ const OLDER_PYTHON: &str = "python3.9";
 
 /// Explains why the requirements couldn't be installed.
 pub fn requirements(build: &Build<'_>, output: &str) -> InstallError {
-    if let Subject::Script(_) = build.wanted.subject {
+    if let Subject::Script { .. } = build.wanted.subject {
         let package = failed_package(output).unwrap_or("the script's packages");
         return logged(
             build,
@@ -119,7 +119,7 @@ pub fn unusable_interpreter(
 
 fn prefix(wanted: &Requirements<'_>) -> String {
     match wanted.subject {
-        Subject::BasePackages | Subject::Script(_) => String::new(),
+        Subject::BasePackages | Subject::Script { .. } => String::new(),
         Subject::Pack { pack, .. } => format!("Pack \"{pack}\": "),
     }
 }

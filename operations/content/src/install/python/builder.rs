@@ -5,10 +5,13 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::time::Duration;
 
 use model::PythonSettings;
 use tokio::io::{AsyncRead, BufReader};
 use tokio::process::Command;
+use tokio::time::{Instant, timeout_at};
+use tokio_util::sync::CancellationToken;
 
 use super::requirement_filter::RequirementsFile;
 use super::virtualenv::{OWN_BASE_PACKAGES, Requester};
@@ -23,6 +26,11 @@ const KEPT_LINES: usize = 100;
 
 const MAX_LINE_BYTES: u64 = 4000;
 
+/// Starts of the lines by which pip and uv show that the package index has answered.
+const ANSWERS: [&str; 5] = ["Building ", "Collecting ", "Downloading ", "Processing ", "Resolved "];
+/// Time that pip or uv gets for such a line, even if the deadline has passed.
+const MIN_INDEX_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// Requirement that is installed first, as in StackStorm's virtualenvs. Packs import `pkg_resources`, which later
 /// versions don't have, and `distutils`, which Python itself doesn't have since 3.12.
 pub(crate) const SETUPTOOLS_REQUIREMENT: &str = "setuptools<81";
@@ -35,8 +43,13 @@ pub(crate) enum Subject<'a> {
         pack: &'a str,
         requester: Requester<'a>,
     },
-    /// The script of the action with this ref.
-    Script(&'a str),
+    /// The script of an action, whose execution waits for the build.
+    Script {
+        /// Ref of the action.
+        action: &'a str,
+        /// Time by which the package index must have answered.
+        index_deadline: Instant,
+    },
 }
 
 impl<'a> Subject<'a> {
@@ -44,8 +57,12 @@ impl<'a> Subject<'a> {
         match self {
             Self::BasePackages => base_packages::NAME,
             Self::Pack { pack, .. } => pack,
-            Self::Script(action) => action,
+            Self::Script { action, .. } => action,
         }
+    }
+
+    pub const fn index_deadline(self) -> Option<Instant> {
+        if let Self::Script { index_deadline, .. } = self { Some(index_deadline) } else { None }
     }
 }
 
@@ -106,7 +123,7 @@ impl Build<'_> {
         let (program, install) = if uv { ("uv", &uv_pip[..]) } else { (inner.as_str(), &pip[..]) };
         // Installed separately, because the requirements may want another version. Few packs need it, and not every
         // index has it.
-        if let Err(output) = self.step(program, &[install, &[SETUPTOOLS_REQUIREMENT]].concat()).await {
+        if let Err(output) = self.install(program, &[install, &[SETUPTOOLS_REQUIREMENT]].concat()).await? {
             tracing::warn!(name, output, "a virtualenv has no setuptools");
             say(format!("could not install {SETUPTOOLS_REQUIREMENT} for {name}"));
         }
@@ -116,7 +133,7 @@ impl Build<'_> {
         packages.extend(file.iter().flat_map(|file| ["-r", file.path.as_str()]));
         packages.extend(self.wanted.packages.iter().map(String::as_str));
         if file.is_some() || !self.wanted.packages.is_empty() {
-            let installed = self.step(program, &[install, &packages].concat()).await;
+            let installed = self.install(program, &[install, &packages].concat()).await?;
             installed.map_err(|output| build_failure::requirements(self, &output))?;
         }
         if !self.wanted.base.is_empty() {
@@ -182,8 +199,27 @@ impl Build<'_> {
         user.variables().into_iter().chain(caches).chain(given).collect()
     }
 
+    /// Like [`Self::step`], for pip or uv. The outer error means that the package index hasn't answered in time.
+    async fn install(&self, program: &str, args: &[&str]) -> Result<Result<(), String>> {
+        let Some(deadline) = self.wanted.subject.index_deadline() else { return Ok(self.step(program, args).await) };
+        let answered = CancellationToken::new();
+        let mut step = Box::pin(self.watched_step(program, args, &answered));
+        match timeout_at(deadline.max(Instant::now() + MIN_INDEX_TIMEOUT), &mut step).await {
+            Ok(outcome) => Ok(outcome),
+            Err(_) if answered.is_cancelled() => Ok(step.await),
+            Err(_) => Err(InstallError::refused(
+                "Can't install the script's packages: the package index didn't answer in time.",
+            )),
+        }
+    }
+
     /// Runs a program and reports its output line by line. The error contains the last lines.
     async fn step(&self, program: &str, args: &[&str]) -> Result<(), String> {
+        self.watched_step(program, args, &CancellationToken::new()).await
+    }
+
+    /// Like [`Self::step`], but cancels `answered` at the first of the [`ANSWERS`].
+    async fn watched_step(&self, program: &str, args: &[&str], answered: &CancellationToken) -> Result<(), String> {
         let mut child = command(program, args, self.context.user.as_ref())
             .env_remove("PYTHONPATH")
             .envs(self.environment())
@@ -196,19 +232,22 @@ impl Build<'_> {
             .map_err(|error| format!("{program}: {error}"))?;
         let mut group = ProcessGroupGuard(child.id());
         let (out, err) = (child.stdout.take(), child.stderr.take());
-        let (out, err) = tokio::join!(self.lines(out), self.lines(err));
+        let (out, err) = tokio::join!(self.lines(out, answered), self.lines(err, answered));
         let status = child.wait().await.map_err(|error| format!("{program}: {error}"))?;
         group.0 = None;
         if status.success() { Ok(()) } else { Err(format!("{out}\n{err}")) }
     }
 
     /// Reports the lines of a stream, and returns the last ones.
-    async fn lines(&self, stream: Option<impl AsyncRead + Unpin>) -> String {
+    async fn lines(&self, stream: Option<impl AsyncRead + Unpin>, answered: &CancellationToken) -> String {
         let Some(stream) = stream else { return String::new() };
         let mut last = std::collections::VecDeque::new();
         let mut stream = BufReader::new(stream);
         while let Ok(Some(line)) = bounded_reader::next(&mut stream, b'\n', MAX_LINE_BYTES).await {
             let line = String::from_utf8_lossy(&line).trim_end().to_owned();
+            if ANSWERS.iter().any(|start| line.trim_start().starts_with(start)) {
+                answered.cancel();
+            }
             self.context.progress.report(line.clone());
             // Lets the reader of the progress keep up with a burst of lines.
             tokio::task::yield_now().await;

@@ -15,6 +15,7 @@ use std::time::Duration;
 use model::pack::python_settings::package_name;
 use model::{Id, PackDeployment, PythonSettings};
 use tokio::sync::Mutex;
+use tokio::time::Instant;
 
 use super::builder::{Build, Requirements, SETUPTOOLS_REQUIREMENT, Subject, command};
 use super::requirement_filter::package_of;
@@ -176,7 +177,7 @@ pub(crate) async fn make(
     );
     let name = environments.join(hash.to_string());
     if !anew && is_complete(&name).await {
-        if !matches!(wanted.subject, Subject::Script(_)) {
+        if !matches!(wanted.subject, Subject::Script { .. }) {
             context.progress.report(format!("the virtualenv of {} already exists", wanted.subject.name()));
         }
         // It may have been unused for long, and is about to be used.
@@ -188,12 +189,20 @@ pub(crate) async fn make(
         return Ok(hash);
     }
     tokio::fs::create_dir_all(&environments).await.map_err(InstallError::disk("virtualenvs"))?;
-    let lock = tokio::time::timeout(timeout, BUILDS[usize::from(hash.as_bytes()[11])].lock()).await;
+    let builds = &BUILDS[usize::from(hash.as_bytes()[11])];
+    let has_to_wait = builds.try_lock().is_err();
+    let lock = tokio::time::timeout(timeout, builds.lock()).await;
     let _lock =
         lock.map_err(|_| InstallError::refused("can't lock the virtualenv: timed out waiting for another build"))?;
     // Another task may have built it in the meantime.
     if !anew && is_complete(&name).await {
         return Ok(hash);
+    }
+    // Otherwise, the executions that wait for a silent index would try it one after another.
+    if has_to_wait && wanted.subject.index_deadline().is_some_and(|deadline| deadline < Instant::now()) {
+        return Err(InstallError::refused(
+            "Can't install the script's packages: another installation has used up the time.",
+        ));
     }
     let build_name = format!("{hash}.{}", uuid::Uuid::new_v4().simple());
     let directory = environments.join(&build_name);
