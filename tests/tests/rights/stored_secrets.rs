@@ -15,6 +15,11 @@ fn files_with_secrets(site: &Site) -> Result<String> {
     Ok(String::from_utf8(Command::new("grep").args(["-rlE", "hunter[0-9]", &site.path("data")]).output()?.stdout)?)
 }
 
+/// Returns a key whose Base64 has only this letter.
+fn key_file(letter: &str) -> Value {
+    json!({"aesKeyString": letter.repeat(43), "hmacKey": {"hmacKeyString": letter.repeat(43)}})
+}
+
 async fn open_approvals(site: &Site, count: usize) -> Vec<Value> {
     let list = || async { site.admin.get("/v1/inquiries").await.ok()?.as_array().cloned() };
     eventually("the approvals are open", TEST_TIMEOUT, || async { list().await.filter(|all| all.len() == count) }).await
@@ -73,7 +78,7 @@ async fn workflows_keep_secrets_encrypted_through_rotations_and_a_restore() -> R
     site.squall("backup --data-dir data backup.tar.zst")?;
     site.node.stop(TEST_TIMEOUT).await?;
     std::fs::rename(site.path("data/datastore-key.json"), site.path("former-key.json"))?;
-    site.write("own-key.json", json!({"aesKeyString": "A".repeat(43), "hmacKey": {"hmacKeyString": "Q".repeat(43)}}))?;
+    site.write("own-key.json", key_file("A"))?;
     let (data, key) = (site.path("data"), site.path("own-key.json"));
     site.write("squall.toml", format!("node.data_dir = {data:?}\nkeyvalue.encryption_key_path = {key:?}"))?;
     site.squall("restore --config squall.toml --key former-key.json backup.tar.zst")?;
@@ -93,6 +98,49 @@ async fn workflows_keep_secrets_encrypted_through_rotations_and_a_restore() -> R
     seen.sort_unstable();
     assert_eq!(seen, ["hunter1", "hunter2", "hunter3"]);
     assert_eq!(files_with_secrets(&site)?, "");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn postgresql_has_secrets_encrypted_and_a_lost_key_stops_only_their_workflows() -> Result<()> {
+    let (postgres, key) = (servers::Postgres::private()?, tempfile::NamedTempFile::new()?);
+    std::fs::write(&key, key_file("A").to_string())?;
+    let (url, path) = (postgres.url(), key.path().display().to_string());
+    let settings = [("SQUALL_WORKFLOW__URL", &*url), ("SQUALL_KEYVALUE__ENCRYPTION_KEY_PATH", &*path)];
+    let Some(mut site) = Site::start(&settings).await? else { return Ok(()) };
+    // The long variable is stored as a document.
+    let next = json!([{"publish": [{"long": "<% ctx(x) * 5000 %>"}], "do": "ask"}]);
+    let each = json!({"with": "<% list('a', 'b') %>", "action": "core.echo", "input": {"message": "<% item() %>"}, "next": next});
+    let tasks = json!({"each": each, "ask": {"action": "core.approve", "input": {"title": "Go?"}}});
+    site.workflow("open", json!({"tasks": tasks, "output": [{"length": "<% len(ctx(long)) %>"}]}))?;
+    site.action("secret", "orquesta", "workflows/open.yaml", json!({"x": {"type": "string", "secret": true}}))?;
+    site.st2("pack install ./ops")?;
+    let mut runs = Vec::new();
+    for (action, x) in [("ops.secret", "hunter1"), ("ops.secret", "hunter2"), ("ops.open", "visible")] {
+        let id = site.admin.run(action, json!({"x": x})).await?;
+        let is_new = |approval: &&Value| runs.iter().all(|(_, known)| approval["id"] != *known);
+        let approval = open_approvals(&site, runs.len() + 1).await.iter().find(is_new).context("asks")?["id"].clone();
+        runs.push((id, approval));
+    }
+    let tables = ["workflows", "tasks", "items", "cells", "events", "inbox", "outbox"];
+    let bodies = postgres.query(&tables.map(|table| format!("SELECT body FROM {table}")).join(" UNION ALL "))?;
+    assert!(bodies.contains("visible") && !bodies.contains("hunter"), "{bodies}");
+
+    for ((run, approval), letter) in [(&runs[0], "A"), (&runs[2], "Q")] {
+        site.node.stop(TEST_TIMEOUT).await?;
+        std::fs::write(&key, key_file(letter).to_string())?;
+        site.node.restart().await?;
+        site.admin = site.node.admin().await?;
+        site.st2(&format!("inquiry approve {}", approval.as_str().context("id")?))?;
+        let finished = site.admin.finished(run, TEST_TIMEOUT).await;
+        assert_eq!(finished["result"]["output"]["length"], 35_000, "{finished}");
+    }
+    let lost = &runs[1].0;
+    site.st2(&format!("execution cancel {lost}"))?;
+    assert_eq!(site.admin.finished(lost, TEST_TIMEOUT).await["status"], "canceled");
+    let reason =
+        || async { site.node.log().contains("encrypted with a key that this installation doesn't have").then_some(()) };
+    eventually("the log has the reason", TEST_TIMEOUT, reason).await;
     Ok(())
 }
 
