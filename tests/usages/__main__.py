@@ -50,12 +50,13 @@ def record(programs: Path, usages: list[Usage], is_missing_only: bool) -> None:
 def check(programs: Path, usages: list[Usage]) -> None:
     known, recorded, changes = all_usages(), recordings.read(), read_changes(EXCEPTIONS.read_text())
     names = {usage.name for usage in usages}
-    names |= {change.unchanged for change in changes if any(map(change.names, names))}
-    protected = [usage for name, usage in known.items() if name in names and promised(recorded, name)]
+    names |= {change.unchanged for change in changes if any(change.affects(name, recorded) for name in names)}
+    protected = [usage for name, usage in known.items() if name in names and (usage.must_work or promised(recorded, name))]
+    required = {usage.name for usage in protected if usage.must_work}
     results = run_usages(programs, protected)
-    if found := [*recording_problems(known, recorded, releases()), *problems(results, recorded, changes)]:
+    if found := [*recording_problems(known, recorded, releases()), *problems(results, recorded, changes, required)]:
         sys.exit("\n".join([*found, f"{len(found)} problems in {len(results)} usages. See tests/usages/README.md."]))
-    excepted = sum(any(change.names(name) for change in changes) for name in results)
+    excepted = sum(any(change.affects(name, recorded) for change in changes) for name in results)
     print(f"{len(results) - excepted} usages are unchanged, and {excepted} have changed as {EXCEPTIONS.name} says.")
     print(f"{len(names) - len(results)} didn't run, because they work on no release.")
 

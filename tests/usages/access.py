@@ -53,7 +53,7 @@ def begin_maintenance(node: Node) -> None:
 def appoint_administrators(node: Node) -> None:
     files = {f"assignments/{user}.yaml": {"username": user, "roles": ["admin"]} for user in (ADMIN, "stanley", "sensor_service")}
     machine.write(Path("/srv/rbac"), files)
-    node.administer("squall rbac apply --dir /srv/rbac --data-dir /var/lib/squall")
+    node.administer("squall rbac apply --dir /srv/rbac")
 
 
 def grant_rights(node: Node) -> None:
@@ -79,7 +79,7 @@ def grant_rights(node: Node) -> None:
         "teams/db.yaml": {"name": "db", "packs": ["db"], "operators": [OFFEREE.user]},
     }
     machine.write(Path("/srv/rbac"), files)
-    node.administer("squall rbac apply --dir /srv/rbac --data-dir /var/lib/squall")
+    node.administer("squall rbac apply --dir /srv/rbac")
     for ref in actions:
         if ref.startswith("shared"):
             node.call("POST", f"rbac/shares/{ref}", {"user": SHARE.user})

@@ -14,7 +14,7 @@ from .recordings import Recordings, family
 from .usage import Observation
 
 EXCEPTIONS = Path(__file__).with_name("exceptions.ini")
-REQUIRED_KEYS = {"usages", "releases", "old", "new", "unchanged"}
+REQUIRED_KEYS = {"usages", "releases", "old", "unchanged"}
 CHANGED_DEFAULTS = ("summaries of mail", "incidents by key", "what a freeze holds", "the least permissions of new packs")
 
 
@@ -25,16 +25,17 @@ class Change:
     title: str
     patterns: list[str]
     releases: list[str]
-    # Text that only the old result has, and text that only today's has. Several are alternatives.
+    # Text that only the old result has, and text that only today's has. Several are alternatives. `new` can be empty.
     old: list[str]
     new: list[str]
     unchanged: str
 
-    def names(self, usage: str) -> bool:
-        return any(fnmatchcase(usage, pattern) for pattern in self.patterns)
+    def covers(self, usage: str, release: str, result: str) -> bool:
+        is_named = release in self.releases and any(fnmatchcase(usage, pattern) for pattern in self.patterns)
+        return is_named and any(text in result for text in self.old)
 
-    def covers(self, usage: str, release: str) -> bool:
-        return release in self.releases and self.names(usage)
+    def affects(self, usage: str, recordings: Recordings) -> bool:
+        return any(self.covers(usage, release, result) for release, result in promised(recordings, usage).items())
 
 
 def read_changes(text: str) -> list[Change]:
@@ -43,11 +44,11 @@ def read_changes(text: str) -> list[Change]:
     changes = []
     for title in parser.sections():
         entry = {key: value.strip() for key, value in parser[title].items() if value.strip()}
-        if set(entry) not in (REQUIRED_KEYS | {"wrong because"}, REQUIRED_KEYS | {"changed default"}):
+        if set(entry) - {"new"} not in (REQUIRED_KEYS | {"wrong because"}, REQUIRED_KEYS | {"changed default"}):
             raise ValueError(f"[{title}] must have {sorted(REQUIRED_KEYS)}, and either `wrong because` or `changed default`")
         if entry.get("changed default") not in (None, *CHANGED_DEFAULTS):
             raise ValueError(f"[{title}]: the only changed defaults are {CHANGED_DEFAULTS}")
-        old, new = ([line for line in entry[key].splitlines() if line] for key in ("old", "new"))
+        old, new = ([line for line in entry.get(key, "").splitlines() if line] for key in ("old", "new"))
         if any(map(accepts_any_timeout, new)):
             raise ValueError(f"[{title}] accepts any timeout")
         changes.append(Change(title, entry["usages"].split(), entry["releases"].split(), old, new, entry["unchanged"]))
@@ -59,6 +60,12 @@ def promised(recordings: Recordings, usage: str) -> dict[str, str]:
     return {release: found.text for release, found in recordings.get(usage, {}).items() if found.works}
 
 
+def kept(recordings: Recordings, usage: str, changes: list[Change]) -> dict[str, str]:
+    """Like `promised`, but without the results that exceptions give up."""
+    results = promised(recordings, usage).items()
+    return {release: text for release, text in results if not any(change.covers(usage, release, text) for change in changes)}
+
+
 def recording_problems(usages: Collection[str], recordings: Recordings, releases: Collection[str]) -> Iterator[str]:
     for usage in usages:
         if missing := [release for release in releases if release not in recordings.get(usage, {})]:
@@ -68,44 +75,52 @@ def recording_problems(usages: Collection[str], recordings: Recordings, releases
 
 def breaks(results: dict[str, Observation], recordings: Recordings, changes: list[Change]) -> Iterator[str]:
     for usage, today in sorted(results.items()):
-        kept = promised(recordings, usage)
-        if not today.is_incomplete:
-            kept = {release: text for release, text in kept.items() if not any(it.covers(usage, release) for it in changes)}
-        if differing := [f"  {release}: {text}" for release, text in sorted(kept.items()) if text != today.text]:
+        expected = promised(recordings, usage) if today.is_incomplete else kept(recordings, usage, changes)
+        if differing := [f"  {release}: {text}" for release, text in sorted(expected.items()) if text != today.text]:
             yield "\n".join([f"broken: {usage}", *differing, f"  today: {today.text}"])
 
 
-def change_problems(change: Change, results: dict[str, Observation], recordings: Recordings) -> Iterator[str]:
+def failures(results: dict[str, Observation], recordings: Recordings, required: Collection[str]) -> Iterator[str]:
+    """Yields the usages that must work, but do so neither today nor on a release."""
+    for usage, today in sorted(results.items()):
+        if usage in required and not today.works and not promised(recordings, usage):
+            yield f"broken: {usage}\n  no recorded release can do this, but it must work\n  today: {today.text}"
+
+
+def change_problems(
+    change: Change, results: dict[str, Observation], recordings: Recordings, changes: list[Change]
+) -> Iterator[str]:
     """Verifies an exception, as far as its usages have run."""
-    covered = [
-        (usage, release) for usage in recordings for release in promised(recordings, usage) if change.covers(usage, release)
-    ]
+    old_results = [(usage, release, text) for usage in recordings for release, text in promised(recordings, usage).items()]
+    covered = [result for result in old_results if change.covers(*result)]
     for pattern in change.patterns:
         for release in change.releases:
-            if not any(fnmatchcase(usage, pattern) and release == other for usage, other in covered):
-                yield f"stale: no usage {pattern} works on {release}"
-    if family(change.unchanged) not in {family(usage) for usage, _ in covered} or change.names(change.unchanged):
-        yield f"the neighbour must be another usage of the same family: {change.unchanged}"
+            if not any(fnmatchcase(usage, pattern) and release == other for usage, other, _ in covered):
+                yield f"stale: no usage {pattern} has the old result on {release}"
+    if family(change.unchanged) not in map(family, change.patterns):
+        yield f"the neighbour must be of the same family: {change.unchanged}"
     for release in change.releases:
         recorded = promised(recordings, change.unchanged).get(release)
         if recorded is None:
             yield f"the neighbour doesn't work on {release}: {change.unchanged}"
         elif change.unchanged in results and results[change.unchanged].text != recorded:
             yield f"the neighbour has changed since {release}: {change.unchanged}"
-    for usage, release in covered:
+    for usage, release, old in covered:
+        if not change.new and not kept(recordings, usage, changes):
+            yield f"`new` is needed, because no release has today's result of {usage}"
         if usage not in results:
             continue
-        old, new = recordings[usage][release].text, results[usage].text
-        if old == new:
-            yield f"stale: {usage} has the result of {release}"
-        elif not any(text in old and text not in new for text in change.old):
-            yield f"`old` isn't what has gone from {usage}\n  {release}: {old}\n  today: {new}"
-        elif not any(text in new and text not in old for text in change.new):
+        new = results[usage].text
+        if all(text in new for text in change.old if text in old):
+            yield f"stale: {usage} still has the result of {release}\n  today: {new}"
+        elif change.new and not any(text in new and text not in old for text in change.new):
             yield f"`new` isn't what has appeared in {usage}\n  {release}: {old}\n  today: {new}"
 
 
-def problems(results: dict[str, Observation], recordings: Recordings, changes: list[Change]) -> list[str]:
-    found = list(breaks(results, recordings, changes))
+def problems(
+    results: dict[str, Observation], recordings: Recordings, changes: list[Change], required: Collection[str] = ()
+) -> list[str]:
+    found = [*breaks(results, recordings, changes), *failures(results, recordings, required)]
     return found + [
-        f"exception [{it.title}]: {problem}" for it in changes for problem in change_problems(it, results, recordings)
+        f"exception [{it.title}]: {problem}" for it in changes for problem in change_problems(it, results, recordings, changes)
     ]

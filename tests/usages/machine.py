@@ -96,6 +96,9 @@ def enter(directories: dict[str, str]) -> None:
         (MOUNTS / name).mkdir(parents=True)
         mount("--bind", "-o", "ro", directory, MOUNTS / name)
     os.chdir("/")
+    for layer in ("upper", "work"):
+        (MOUNTS / layer).mkdir()
+    mount("-t", "overlay", "-o", f"lowerdir=/etc,upperdir={MOUNTS}/upper,workdir={MOUNTS}/work", "none", "/etc")
     for emptied in filter(os.path.isdir, EMPTIED):
         mount("-t", "tmpfs", "-o", "mode=1777" if emptied.endswith(("tmp", "shm")) else "mode=755", "none", emptied)
     socket.sethostname(NAME)
@@ -122,9 +125,7 @@ def add_users() -> None:
         + ["Defaults:legacy requiretty", "ALL ALL=(ALL:ALL) NOPASSWD: ALL", "careful ALL=(ALL) PASSWD: ALL"],
     }
     for name, lines in tables.items():
-        write(MOUNTS, {name: "\n".join([*lines, ""])})
-        (MOUNTS / name).chmod(0o444)
-        mount("--bind", MOUNTS / name, f"/etc/{name}")
+        write(Path("/etc"), {name: "\n".join([*lines, ""])})
     Path("/home/root").mkdir()
     for name, login in LOGINS.items():
         home = Path("/home", name)

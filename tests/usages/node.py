@@ -14,6 +14,7 @@ from . import machine
 from .usage import Files, Json, Site, is_at_least
 from .waiting import TIMEOUT, until
 
+CONFIG = "/etc/squall/squall.toml"
 DATA = Path("/var/lib/squall")
 PACKS = DATA / "packs"
 LOG = Path("/srv/node.log")
@@ -57,10 +58,11 @@ class Node:
 
     def start(self, files: Files) -> None:
         DATA.mkdir()
+        machine.write(Path("/"), {CONFIG: ""})
         for step in self.site.before_start:
             step(self)
         with LOG.open("w") as log:
-            command = ["squall", "server", "--config", "/dev/null"]
+            command = ["squall", "server", "--config", CONFIG]
             process = subprocess.Popen(command, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.credentials[ADMIN] = {"Authorization": "Basic " + base64.b64encode(f"{ADMIN}:{PASSWORD}".encode()).decode()}
 
@@ -118,6 +120,9 @@ class Node:
 
         return until("the execution", read)
 
+    def has_completed(self, execution: str) -> bool:
+        return self.call("GET", f"executions/{execution}")["status"] in COMPLETED
+
     def run(self, action: str, parameters: Json = None, user: str = ADMIN) -> Json:
         return self.wait(self.begin(action, parameters, user))
 
@@ -126,7 +131,7 @@ class Node:
 
         def find() -> list[str | None]:
             pending = [task["id"] for task in self.call("GET", f"executions/{execution}/children") if task["status"] == "pending"]
-            return pending or ([None] if self.call("GET", f"executions/{execution}")["status"] in COMPLETED else [])
+            return pending or ([None] if self.has_completed(execution) else [])
 
         return until("an inquiry", find)[0]
 

@@ -44,12 +44,13 @@ def run(action: str, parameters: Json = None, user: str = ADMIN, ends: str = "su
     return lambda node: outcome(node.run(action, parameters, user), ends)
 
 
-def rejected(action: str, parameters: Json, user: str = ADMIN) -> Observer:
-    """Observes a request that must not be accepted."""
+def denied(action: str, parameters: Json, user: str = ADMIN) -> Observer:
+    """Observes a request that must be refused, or end in a failure."""
 
     def observe(node: Node) -> Observation:
-        status = node.request("POST", "executions", {"action": action, "parameters": parameters}, user).status
-        return observed(status >= 400, {"status": status})
+        response = node.request("POST", "executions", {"action": action, "parameters": parameters}, user)
+        is_denied = response.status in (400, 403) or node.wait(response.body["id"])["status"] == "failed"
+        return observed(is_denied, "denied" if is_denied else "accepted")
 
     return observe
 

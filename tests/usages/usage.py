@@ -65,6 +65,8 @@ class Usage:
     since: str = FIRST_RELEASE
     # Set if it is part of the sample whatever its name.
     is_essential: bool = False
+    # Set if it must work even where no recording does, as when it broke before the first recorded release.
+    must_work: bool = False
 
 
 def one_in(count: int, *names: str) -> bool:

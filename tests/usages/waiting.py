@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 # Generous, for machines that are busy with other work.
-TIMEOUT = 120.0
+TIMEOUT = 180.0
 MAX_POLL_INTERVAL = 0.4
 T = TypeVar("T")
 

@@ -197,7 +197,7 @@ def travel(caller: Caller, name: str, label: str) -> Usage:
     def observe(node: Node) -> Observation:
         return outcome(path.start(node, ref, caller.user, VALUES[label]))
 
-    return Usage(f"callers/{caller.name}/{name}/{label}", WITHOUT_HOSTS, observe, path.files(ref), path.since)
+    return Usage(f"callers/{caller.name}/{name}/{label}", WITHOUT_HOSTS, observe, path.files(ref), path.since, must_work=True)
 
 
 def saved_rule(caller: Caller, label: str) -> Usage:

@@ -7,7 +7,7 @@ from functools import partial
 
 from ..access import ADMINISTRATOR, CALLERS, OPERATOR, ROLE, SHARE, SHARE_IN_EDITION_2, WITH_HOSTS, WITHOUT_HOSTS
 from ..content import TEXT, command, fixed, orquesta, policy, script, steps, task
-from ..observers import rejected, run
+from ..observers import denied, run
 from ..usage import FIRST_RELEASE, Files, Json, Usage
 
 REMOTE = "remote-shell-cmd"
@@ -107,6 +107,7 @@ def callers_choices(host: str, other: str) -> dict[str, tuple[Content, Json]]:
     }
 
 
+FORBIDDEN_WITH_SHARE = callers_choices("web1", "web2").keys() - {"marked-and-empty", "marked-and-omitted"}
 # Further values of `hosts`.
 ADDRESSES = ["deploy@web1", "web1:22", "deploy@127.0.1.2:22", "WEB1", "web1,web1", "deploy@127.0.1.1 as front"]
 SELECTORS = ["group:web", "group:web,-host:web3", "group:web,-group:canary", "host:web1,web2", "group:canary,host:web1"]
@@ -122,9 +123,11 @@ def usages() -> Iterator[Usage]:
         for caller in callers.get(kind, [SHARE, OPERATOR]):
             for name, (content, given) in cases.items():
                 ref, is_essential = caller.ref(kind, name), (kind, caller, name) == ("plain", OPERATOR, "earlier-task")
-                yield Usage(
-                    f"hosts/{kind}/{caller.name}/{name}", site, run(ref, given, caller.user), content(ref), since, is_essential
-                )
+                # A share gives no right to registered hosts.
+                is_forbidden = kind == "registered" and caller == SHARE and name in FORBIDDEN_WITH_SHARE
+                observe = (denied if is_forbidden else run)(ref, given, caller.user)
+                usage, must_work = f"hosts/{kind}/{caller.name}/{name}", name.startswith("earlier-task")
+                yield Usage(usage, site, observe, content(ref), since, is_essential, must_work)
     for caller in (ADMINISTRATOR, OPERATOR):
         ref = caller.ref("any-host")
         for hosts in ADDRESSES + SELECTORS:
@@ -158,5 +161,5 @@ def usages() -> Iterator[Usage]:
     for caller in (ROLE, SHARE, OPERATOR):
         ref = caller.ref("any-host")
         for hosts in ("host:db1", "group:db", "host:spare1"):
-            observe = rejected(ref, {"hosts": hosts}, caller.user)
+            observe = denied(ref, {"hosts": hosts}, caller.user)
             yield Usage(f"hosts/forbidden/{caller.name}/{hosts}", WITH_HOSTS, observe, on(TEXT)(ref), "0.5.0")

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from ..access import ADMINISTRATOR, CALLERS, OPERATOR, SHARE, WITHOUT_HOSTS
 from ..content import TEXT, command, fixed
-from ..observers import rejected, run
+from ..observers import denied, run
 from ..usage import Json, Usage, one_in
 from ..values import TEMPLATES, VALUES
 
@@ -114,4 +114,4 @@ def usages() -> Iterator[Usage]:
         for name, (template_name, value) in MISUSES.items():
             ref = caller.ref("template", template_name)
             files = command(ref, TEMPLATES[template_name].cmd, {"v": TEXT})
-            yield Usage(f"templates/{caller.name}/misuse/{name}", WITHOUT_HOSTS, rejected(ref, {"v": value}, caller.user), files)
+            yield Usage(f"templates/{caller.name}/misuse/{name}", WITHOUT_HOSTS, denied(ref, {"v": value}, caller.user), files)

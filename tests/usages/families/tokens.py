@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from ..access import ADMINISTRATOR, OFFEREE, OPERATOR, ROLE, SHARE, WITHOUT_HOSTS
 from ..content import TEXT, command, fixed, orquesta, pack, python, task
 from ..observers import run
-from ..usage import Usage, identifier
+from ..usage import FIRST_RELEASE, Usage, identifier
 
 V = {"v": TEXT}
 # Each prints the status of its response.
@@ -25,7 +25,7 @@ CALLS = {
     "teams-key": "self.action_service.get_value('web.region', local=False) or (False, None)",
     "user": "self.action_service.get_user_info()['username']",
 }
-PERMISSIONS = {"own-keys": ["own_keys"], "viewer": ["own_keys", "key_value_pair_view", "execution_view"]}
+PERMISSIONS = {"own-keys": ["own_keys"], "viewer": ["key_value_pair_view", "execution_view"]}
 
 
 def usages() -> Iterator[Usage]:
@@ -45,15 +45,14 @@ def usages() -> Iterator[Usage]:
             yield Usage(f"tokens/{caller.name}/python/{name}", WITHOUT_HOSTS, observe, python(ref, expression, V))
     for limit, permissions in PERMISSIONS.items():
         owner = identifier("shared", limit)
-        manifest = pack(owner, permissions=permissions)
+        manifest, since = pack(owner, permissions=permissions), "0.5.0" if "own_keys" in permissions else FIRST_RELEASE
         for caller in (ADMINISTRATOR, SHARE):
+            prefix = f"tokens/{caller.name}/{limit}"
             for name, expression in CALLS.items():
                 ref = f"{owner}.{identifier('python', name)}"
-                observe = run(ref, {"v": caller.name}, caller.user)
-                yield Usage(
-                    f"tokens/{caller.name}/{limit}/python/{name}", WITHOUT_HOSTS, observe, manifest | python(ref, expression, V)
-                )
+                observe, files = run(ref, {"v": caller.name}, caller.user), manifest | python(ref, expression, V)
+                yield Usage(f"{prefix}/python/{name}", WITHOUT_HOSTS, observe, files, since)
             for name, line in REQUESTS.items():
                 ref = f"{owner}.{identifier('remote', name)}"
                 files = manifest | command(ref, line, {"hosts": fixed("web1")}, "remote-shell-cmd")
-                yield Usage(f"tokens/{caller.name}/{limit}/remote/{name}", WITHOUT_HOSTS, run(ref, {}, caller.user), files)
+                yield Usage(f"{prefix}/remote/{name}", WITHOUT_HOSTS, run(ref, {}, caller.user), files, since)

@@ -1,0 +1,106 @@
+"""Workflows with steps: each kind of step with each control, and the values that scripts get."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ..content import TEXT, steps
+from ..node import Node
+from ..observers import outcome, run
+from ..sites import PLAIN
+from ..usage import Json, Observation, Observer, Usage, identifier, one_in
+from ..values import VALUES
+
+SINCE = "0.5.0"
+# Each fails if the parameter `code` isn't 0.
+SCRIPT = {"env": {"CODE": "{{ code }}"}, "run": 'echo "$(id -un)"; exit "$CODE"'}
+KINDS: dict[str, Json] = {
+    "script": SCRIPT,
+    "sudo": SCRIPT | {"sudo": True},
+    "host": SCRIPT | {"host": "deploy@web1"},
+    "host-sudo": SCRIPT | {"host": "zsh-pty@web2", "sudo": True},
+    "action": {"action": "core.local", "input": {"cmd": "exit {{ code }}"}},
+    "nested": {"steps": [{"name": "inner"} | SCRIPT]},
+}
+# Keys of the step, the exit code, and the status with which the workflow should end.
+CONTROLS: dict[str, tuple[Json, int, str]] = {
+    "alone": ({}, 0, "succeeded"),
+    "failing": ({}, 3, "failed"),
+    "if-true": ({"if": "{{ code == 0 }}"}, 0, "succeeded"),
+    "if-false": ({"if": "{{ code == 0 }}"}, 3, "succeeded"),
+    "allow-failure": ({"allow_failure": True}, 3, "succeeded"),
+    "retry": ({"retry": {"count": 1}}, 3, "failed"),
+    "timeout": ({"timeout": "1h"}, 0, "succeeded"),
+    "items": ({"for_each": ["a", "b"]}, 0, "succeeded"),
+    "no-items": ({"for_each": "{{ [] }}"}, 3, "succeeded"),
+    "batches": ({"for_each": ["a", "b", "c"], "batch": [1, "100%"]}, 0, "succeeded"),
+    "failing-items": ({"for_each": ["a", "b"]}, 3, "failed"),
+    "max-failures": ({"for_each": ["a", "b"], "max_failures": "100%"}, 3, "succeeded"),
+}
+FIELDS = {
+    "status": "{{ steps.main.status }}",
+    "after": "{{ steps.after.status }}",
+}
+# Scripts, with the `env` that they read.
+SCRIPTS: dict[str, tuple[str, Json]] = {
+    "types": ('args "$A" "$B" "$C" "$D"', {"A": "{{ 1 }}", "B": "{{ [1, 'a'] }}", "C": "{{ none }}", "D": "{{ true }}"}),
+    "keys": ('args "$A" "${#B}"', {"A": "{{ st2kv('system.region') }}", "B": "{{ st2kv('system.token', decrypt=true) }}"}),
+    "no-template": ("args '{{ 6 * 7 }}' '<% 1 %>'", {}),
+    "python": ("#!/usr/bin/env python3\nprint(6 * 7)", {}),
+    "directory": ("pwd", {}),
+    "and-list": ("false && echo no\necho after", {}),
+}
+
+
+def decide(ref: str, decision: str, ends: str) -> Observer:
+    def observe(node: Node) -> Observation:
+        execution = node.begin(ref)
+        node.call("POST", f"inquiries/{node.inquiry(execution)}/{decision}", {})
+        return outcome(node.wait(execution), ends)
+
+    return observe
+
+
+def continue_after_repair(node: Node) -> Observation:
+    failed = node.run("new.repaired")
+    node.administer("touch /tmp/repaired")
+    return outcome(node.wait(node.call("POST", f"executions/{failed['id']}/re_run", {"failed_only": True})["id"]))
+
+
+def with_tasks(ref: str, code: int, ends: str) -> Observer:
+    def observe(node: Node) -> Observation:
+        execution = node.run(ref, {"code": code})
+        tasks = node.call("GET", f"executions/{execution['id']}/children?depth=1")
+        return outcome(execution, ends, tasks=sorted(f"{it['context']['orquesta']['task_name']} {it['status']}" for it in tasks))
+
+    return observe
+
+
+def usages() -> Iterator[Usage]:
+    after, undo, tidy = ({"name": name, "action": "core.noop"} for name in ("after", "undo", "tidy"))
+    for kind, step in KINDS.items():
+        for control, (keys, code, ends) in CONTROLS.items():
+            ref = f"new.{identifier('steps', kind, control)}"
+            cleanup = {"on_failure": [undo], "finally": [tidy], "output": FIELDS}
+            files = steps(ref, {"code": {"type": "integer"}}, {"name": "main"} | step | keys, after, **cleanup)
+            yield Usage(f"steps/{kind}/{control}", PLAIN, with_tasks(ref, code, ends), files, SINCE)
+    places: dict[str, Json] = {"node": {}, "sudo": {"sudo": True}, "fish": {"host": "fish@web1"}, "tcsh": {"host": "tcsh@web1"}}
+    for place, keys in places.items():
+        ref = f"new.steps_value_{place}"
+        files = steps(ref, {"v": TEXT}, {"name": "show", "env": {"V": "{{ v }}"}, "run": 'args "$V"'} | keys)
+        for label, value in VALUES.items():
+            if one_in(4, place, label):
+                yield Usage(f"steps/value/{place}/{label}", PLAIN, run(ref, {"v": value}), files, SINCE)
+        for name, (text, env) in SCRIPTS.items():
+            ref = f"new.{identifier('steps', place, name)}"
+            files = steps(ref, {}, {"name": "show", "env": env, "run": text} | keys)
+            yield Usage(f"steps/script/{place}/{name}", PLAIN, run(ref), files, SINCE)
+        ref = f"new.steps_files_{place}"
+        write = {"name": "write", "run": 'echo report >"$SQUALL_OUTPUT_DIR/a.txt"'} | keys
+        read = {"name": "read", "files": {"F": "{{ steps.write.files['a.txt'] }}"}, "run": 'cat "$F"'} | keys
+        yield Usage(f"steps/files/{place}", PLAIN, run(ref), steps(ref, {}, write, read), SINCE)
+    asking = steps("new.asking", {}, {"name": "ask", "approve": {"title": "Go on?"}}, {"name": "go", "run": "echo went"})
+    yield Usage("steps/approve/approved", PLAIN, decide("new.asking", "approve", "succeeded"), asking, SINCE)
+    yield Usage("steps/approve/rejected", PLAIN, decide("new.asking", "reject", "failed"), asking, SINCE)
+    count, check = {"name": "count", "run": "echo once >>/tmp/count"}, {"name": "check", "run": "cat /tmp/repaired /tmp/count"}
+    yield Usage("steps/re-run/failed-only", PLAIN, continue_after_repair, steps("new.repaired", {}, count, check), SINCE)
