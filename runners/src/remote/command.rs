@@ -23,6 +23,8 @@ use crate::shell::sudo::NO_INPUT;
 const KEEP_SHELL: &str = "trap : PIPE; ";
 /// Lets the command outlive its terminal. A hangup reaches only the session's leader, as long as that stays.
 const KEEP_SESSION: &str = "trap : HUP; ";
+/// Undoes the login shell's `exec`. At level 0, root's bash would take itself for sshd's shell, and read `.bashrc` again.
+const KEEP_LEVEL: &str = r#"[ "$SHLVL" != 0 ] || SHLVL=1; "#;
 /// Begins root's command. With `use_pty`, it has another terminal than sudo, which signals all its processes at a hangup.
 const IGNORE_HANGUP: &str = r#""{ [ \"\$(tty <&2; tty <&3)\" = '$terminals' ] || trap '' HUP; } 3>&1; ""#;
 /// Names the terminals of both streams for [`IGNORE_HANGUP`], because a wrapper on the host may redirect one.
@@ -118,7 +120,7 @@ impl Command {
         let after = if wants_terminal { SPARE_BACKGROUND_JOBS } else { "" };
         let (sudo, environment) = (self.sudo_program(wants_terminal), call.environment_option());
         let script = format!(
-            "{label}{KEEP_SHELL}{KEEP_SESSION}{before}{sudo} {environment} -- bash -c {hangup}{ARGUMENT}{after}"
+            "{label}{KEEP_SHELL}{KEEP_SESSION}{KEEP_LEVEL}{before}{sudo} {environment} -- bash -c {hangup}{ARGUMENT}{after}"
         );
         Line { wants_terminal, stdin: self.password_line(), ..Line::in_sh(&script, &text) }
     }

@@ -180,6 +180,14 @@ async fn sudo_that_may_not_keep_the_environment() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn startup_file_is_not_read_again_as_root() {
+    let Some(host) = Host::new(Machine::default(), "", "NOPASSWD: ALL").await else { return };
+    std::fs::write(host.sshd.at(".bashrc"), "id -un").unwrap();
+    let result = host.run_once("core.remote", json!({"cmd": "echo >>runs", "sudo": true})).await;
+    assert_eq!(result["stdout"], USER, "{result}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn forced_command_runs_once_whatever_happens() {
     let Some(host) = Host::new(Machine::default(), "ForceCommand cd; sh job", "NOPASSWD: ALL").await else { return };
     for (action, given) in
