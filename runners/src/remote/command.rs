@@ -83,8 +83,7 @@ impl Command {
     /// Builds the line for the login shell. csh rejects it, and so does fish unless it can run it.
     pub fn for_login_shell(&self, workspace: &Workspace<'_>) -> Line {
         let text = self.in_directory(workspace);
-        // In fish, these are escapes even within single quotes, so a quoted value would change or become code.
-        let leave_fish = if text.contains(r"\\") || text.contains(r"\'") { LEAVE_FISH } else { "" };
+        let leave_fish = if has_fish_escapes(&text) { LEAVE_FISH } else { "" };
         let keep = if self.may_use_sudo() { KEEP_SHELL } else { "" };
         // It greets on both streams, because a wrapper on the host may drop one.
         // By `;`, because in `a && b &` the shell would put the whole list into the background, without input.
@@ -96,7 +95,18 @@ impl Command {
     /// Builds the line for a host whose login shell has rejected [`Self::for_login_shell`].
     pub fn for_sh(&self, workspace: &Workspace<'_>) -> Line {
         let Line { text, stdin, .. } = self.for_login_shell(workspace);
-        Line { stdin, ..Line::in_sh(&format!("exec /bin/sh -c {ARGUMENT}"), &text) }
+        let command = self.in_directory(workspace);
+        let has_escapes = has_fish_escapes(&command);
+        let text = if has_escapes { text.replacen(LEAVE_FISH, "", 1) } else { text };
+        let mut script = format!("exec /bin/sh -c {ARGUMENT}");
+        // A command in fish's own syntax goes back to fish, unless a value could end its quotes there. The exit code of
+        // `fish -n` doesn't show an error.
+        if has_escapes && !command.contains(r"\'") {
+            script.insert_str(0, &format!(
+                r#"case $SHELL in */fish) /bin/sh -n -c {ARGUMENT} 2>/dev/null || [ -n "$("$SHELL" -n -c {ARGUMENT} 2>&1)" ] || exec "$SHELL" -c {ARGUMENT};; esac; "#
+            ));
+        }
+        Line { stdin, ..Line::in_sh(&script, &text) }
     }
 
     pub fn for_sudo(&self, workspace: &Workspace<'_>, call: SudoCall) -> Line {
@@ -172,6 +182,11 @@ impl Command {
         // fish reads a backslash as other shells do only outside of quotes.
         format!("export {}\n", pairs.join(" ").replace('\\', r"'\\'")).into()
     }
+}
+
+/// Returns `true` if fish would find escapes even within single quotes, so that a quoted value would change or become code.
+fn has_fish_escapes(command: &str) -> bool {
+    command.contains(r"\\") || command.contains(r"\'")
 }
 
 #[cfg(test)]

@@ -167,6 +167,12 @@ async fn fish() {
     let Some(host) = contract(Machine { login_shell: "/usr/bin/fish", ..Machine::default() }).await else { return };
     let result = host.run_once("core.remote", json!({"cmd": "echo >>runs; and echo (math 1 + 2)"})).await;
     assert_eq!(result["stdout"], 3, "{result}");
+    let result = host.run_once("core.remote", json!({"cmd": r"for x in 'a\\b'; echo >>runs; echo $x; end"})).await;
+    assert_eq!(result["stdout"], r"a\b", "{result}");
+    for cmd in [r"for x in 'a\''; echo >>runs; end", r"for x in 'a\\b'; echo >>runs; done"] {
+        let (status, result) = host.bed.run("core.remote", host.parameters(json!({ "cmd": cmd }))).await;
+        assert_eq!((status, host.take_runs()), (Status::Failed, 0), "{cmd}: {result}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
