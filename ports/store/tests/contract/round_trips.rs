@@ -79,6 +79,7 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         name if name == model::FileLink::COLLECTION.name => {
             json!({"file": {"$file": id(1), "name": fields["name"], "size": number}, "kind": "input", "source": id(1)})
         }
+        name if name == model::LocalEdit::COLLECTION.name => json!({"version": id(1)}),
         name if name == model::PackRemoval::COLLECTION.name => json!({"awaits_workflows": true}),
         name if name == model::PackOverrides::COLLECTION.name => json!({"values": {"rules": {}}}),
         name if name == model::AppliedManifest::COLLECTION.name => json!({"resources": []}),
