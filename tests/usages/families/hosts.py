@@ -103,7 +103,7 @@ def callers_choices(host: str, other: str) -> dict[str, tuple[Content, Json]]:
         "marked-list": (flow(HOST_LIST, remote("<% ctx(hosts).join(',') %>")), {"hosts": [host, other]}),
         "marked-items": (flow(HOST_LIST, each | {"with": {"items": "<% ctx(hosts) %>"}}), {"hosts": [host, other]}),
         "marked-and-empty": (flow(HOST_LIST, task("core.echo", {"message": "<% len(ctx(hosts)) %> hosts"})), {"hosts": []}),
-        "marked-and-omitted": (flow(HOST_TEXT | V, remote(host)), {"v": "a"}),
+        "marked-and-omitted": (flow(HOST_TEXT | V, remote(host, CLIENT)), {"v": "a"}),
     }
 
 

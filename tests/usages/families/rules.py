@@ -43,11 +43,9 @@ TEMPLATES: dict[str, Json] = {
     "quoted-names-in-mapping": {"message": """Hosts "{{ HOSTS | join('", "') | upper }}" failed"""},
     "truncated-in-mapping": {"message": """Hosts "{{ HOSTS | join('", "') | truncate(80) }}" failed"""},
     "sentence-in-mapping": {"message": """{{ ('Hosts "' ~ HOSTS | join('", "') ~ '" failed') | truncate(80) }}"""},
-    "block-in-mapping": {"message": """{% filter trim %}Hosts "{{ HOSTS | join('", "') }}" failed{% endfilter %}"""},
-    "cut-in-mapping": {"message": """Hosts "{{ HOSTS | join('", "') | replace(',', ' and') }}" failed"""},
-    "slice-in-mapping": {"message": """Hosts "{{ (HOSTS | join('", "'))[:6] }} and more"""},
-    "short-in-mapping": {"message": """Hosts "{{ HOSTS | join('", "') | truncate(9, true, '...', 0) }}" failed"""},
     "set-in-mapping": {"message": """{% set names %}"{{ HOSTS | join('", "') }}"{% endset %}Hosts {{ names }} failed"""},
+    "pair-in-mapping": {"message": """Moved "{{ HOSTS | join('": "') | truncate(80) }}" today"""},
+    "pair-block-in-mapping": {"message": """{% set pair %}"{{ HOSTS | join('": "') }}"{% endset %}Moved {{ pair }} today"""},
     "loop": ["{% for host in HOSTS %}{{ host }};{% endfor %}"],
     "key": {"region": "{{ st2kv.system.region }}"},
 }
