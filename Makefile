@@ -122,7 +122,8 @@ test-released: ## Run the last release's tests against today's programs, and upg
 	@scripts/deps.sh test
 	@scripts/test-released.sh
 
-test-released-quick: deps ## Check the API, the SDK and the commands against the last release, without building it
+test-released-quick: ## Check the API, the SDK, the commands and a sample of usages against the releases, without building them
+	@scripts/deps.sh test
 	@scripts/test-released.sh quick
 
 test-crates: deps ## Check that each crate compiles by itself, as in `cargo test -p NAME`

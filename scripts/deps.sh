@@ -56,8 +56,8 @@ if [ "$what" = test ]; then
     [ -x /usr/sbin/dropbear ] || packages+=(dropbear-bin)
     [ -x /usr/sbin/sshd ] || packages+=(openssh-server)
     command -v ssh >/dev/null || packages+=(openssh-client)
-    # The interpreter of Ansible's modules, which must be one that every user can run.
-    [ -x /usr/bin/python3 ] || packages+=(python3)
+    # The interpreter of Ansible's modules and of the usages' nodes, which must be one that every user can run.
+    /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3 python3-venv)
     # Remote commands as root, for users that only the tests' sshd knows.
     command -v sudo >/dev/null || packages+=(sudo)
     # The dependencies of Postfix.

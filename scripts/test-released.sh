@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Checks today's programs against the last release; tests/released/README.md describes how.
-#   scripts/test-released.sh [PART...]    openapi, sdk, manual, e2e, upgrade; all by default
-#   scripts/test-released.sh quick        openapi, and the tests of sdk and manual that differ from today's
-#   scripts/test-released.sh record       writes the release's OpenAPI document to tests/released
+#   scripts/test-released.sh [PART...]    openapi, sdk, manual, usages, e2e, upgrade; all by default
+#   scripts/test-released.sh quick        openapi, a sample of usages, and the tests of sdk and manual that differ from today's
+#   scripts/test-released.sh record       records the release's OpenAPI document and its results of the usages
 # The programs are those in `SQUALL_TEST_BIN_DIR`, by default the debug build. ONLY=REGEX selects end-to-end tests.
 # shellcheck disable=SC2317,SC2329 # Parts are called by their names.
 set -euo pipefail
@@ -39,6 +39,7 @@ unchanged() { PYTHONPATH=tests/manual python3 tests/released/unchanged.py "$1" "
 part_record() {
     build_release
     openapi record "$former"
+    scripts/usages.sh record-missing
 }
 
 part_openapi() {
@@ -64,6 +65,11 @@ part_sdk() {
 
 part_manual() {
     SQUALL_TEST_BIN_DIR=$programs "$tree/scripts/manual.sh" run
+}
+
+part_usages() {
+    PYTHONPATH=tests:tests/released python3 -m unittest --quiet usages.test_comparison
+    SQUALL_TEST_BIN_DIR=$programs scripts/usages.sh "$($is_quick && echo sample || echo check)"
 }
 
 part_e2e() {
@@ -100,9 +106,9 @@ part_upgrade() {
 is_quick=false
 if [ "$*" = quick ]; then
     is_quick=true
-    set -- openapi sdk manual
+    set -- openapi sdk manual usages
 fi
-[ $# -gt 0 ] || set -- openapi sdk manual e2e upgrade
+[ $# -gt 0 ] || set -- openapi sdk manual usages e2e upgrade
 if ! declare -F "${@/#/part_}" >/dev/null; then
     sed -n '2,6s/^# //p' scripts/test-released.sh >&2
     exit 2
