@@ -5,6 +5,7 @@
 //! * the form of every stored document and the keys by which it is found ([`Resource`], [`Collection`]),
 //! * the status machine of executions ([`Status`], [`Execution::transition_to`]),
 //! * the times at which timers fire ([`trigger::timer::Schedule`]),
+//! * who chose each part of a value ([`origin`]),
 //! * the parameter schemas that users write ([`schema`]),
 //! * durations and secrets in configuration files ([`ConfigDuration`], [`Secret`]).
 
@@ -15,6 +16,7 @@ pub mod execution;
 pub mod host;
 pub mod input;
 pub mod keyvalue;
+pub mod origin;
 pub mod outbox;
 pub mod pack;
 pub mod resource;

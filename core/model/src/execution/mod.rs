@@ -211,7 +211,7 @@ pub struct Execution {
     pub hidden_failure: Option<Box<HiddenFailure>>,
 }
 
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
