@@ -7,6 +7,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use domain::access::acting;
 use domain::access::token_permissions::TokenLimits;
+use domain::executions::admit::hosts::PermittedHosts;
 use domain::executions::record::draft;
 use domain::executions::run::remote_work;
 use domain::secrets::external_secrets::SecretValues;
@@ -87,6 +88,8 @@ pub struct Attempt<'a> {
     pub execution: &'a Arc<Versioned<Execution>>,
     pub action: &'a Action,
     pub parameters: FinalParameters,
+    /// The registered hosts that it may log in to.
+    pub hosts: PermittedHosts,
     pub files: AttemptFiles,
     pub stop: StopReceiver,
     pub live: LiveOutput,
@@ -191,7 +194,7 @@ impl Attempt<'_> {
         let limits = match self.action.capabilities().place {
             _ if self.action.step_source.is_some() && limits.permissions.is_none() => None,
             Place::Node | Place::Process => Some(limits),
-            Place::Ssh | Place::Winrm => limits.for_hosts(self.action, self.execution, principal),
+            Place::Ssh | Place::Winrm => limits.for_hosts(self.action, &self.parameters.marks, principal),
         };
         let Some(limits) = limits.filter(|_| self.execution.user().is_some()) else { return Ok(None) };
         let (now, ttl) = (self.services.now(), self.host.options.api.token_ttl);

@@ -3,6 +3,7 @@
 //! * [`render`] renders strings inside any JSON value, [`render_text`] one text.
 //! * [`params`] renders and casts the parameters of an action.
 //! * [`workflow`] evaluates YAQL and Jinja in workflows; `docs/reference/expressions.md` describes both for users.
+//! * [`origin`] follows values through the templates of both languages.
 //! * [`criteria`] decides whether a rule matches a trigger instance.
 //! * [`jsonpath`] finds values as `jsonpath-rw` does.
 //! * Datastore look-ups go through [`KeySource`]: rendering does no I/O. [`FetchedKeys`] tells which keys the caller has
@@ -16,6 +17,7 @@ mod filters;
 mod jinja;
 pub mod jsonpath;
 mod keys;
+pub mod origin;
 pub mod params;
 pub mod placeholder;
 mod variables;

@@ -49,6 +49,24 @@ pub trait Variables: fmt::Debug + Sync {
     fn iter(&self) -> Box<dyn Iterator<Item = (&String, Data<'_>)> + '_>;
 }
 
+/// Variables that hide others of the same names.
+#[derive(Debug)]
+pub(crate) struct Overlay<'a> {
+    pub front: &'a Object,
+    pub outer: &'a dyn Variables,
+}
+
+impl Variables for Overlay<'_> {
+    fn get(&self, name: &str) -> Option<Data<'_>> {
+        self.front.get(name).map(Data::from).or_else(|| self.outer.get(name))
+    }
+
+    fn iter(&self) -> Box<dyn Iterator<Item = (&String, Data<'_>)> + '_> {
+        let outer = self.outer.iter().filter(|(name, _)| !self.front.contains_key(*name));
+        Box::new(outer.chain(Variables::iter(self.front)))
+    }
+}
+
 impl Variables for Object {
     fn get(&self, name: &str) -> Option<Data<'_>> {
         Self::get(self, name).map(Data::from)

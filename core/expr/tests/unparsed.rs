@@ -53,7 +53,7 @@ fn evaluate(parameter: impl Into<Value>, data: &Json) -> Result<TaskInput, EvalE
     let tasks = Workflow(data.clone(), UntrustedData { variables: ["event".to_owned()].into(), ..Default::default() });
     let task = Some(CurrentTask { id: "t", route: 0, result: Some(data) });
     let scope = Scope { ctx: &ctx, task, item: None, tasks: &tasks, keys: &EmptyKeySource };
-    evaluate_input(&Value::from_iter([("p", parameter)]), &scope)
+    evaluate_input(&Value::from_iter([("p", parameter)]), &scope, None)
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn expressions_have_the_same_values_and_errors() {
     texts.retain(|text| evaluate(text.clone(), &parsed) != evaluate(text.clone(), &unparsed));
     assert!(texts.is_empty(), "{texts:#?}");
     let untrusted = evaluate("<% ctx(event).yaql %>", &unparsed).unwrap();
-    assert!(untrusted.value == json!({"p": "<% 6 * 7 %>"}) && untrusted.untrusted.contains("p"));
+    assert!(untrusted.value == json!({"p": "<% 6 * 7 %>"}) && untrusted.origins.untrusted.contains("p"));
 }
 
 #[test]

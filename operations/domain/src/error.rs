@@ -37,6 +37,9 @@ pub enum DomainError {
     Store(StoreError),
 }
 
+const AUTHORS_PERMISSION: &str =
+    "The author can also allow it with an enum, or with a pattern that lists the accepted characters.";
+
 /// An operation that a user isn't allowed to perform.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Denial {
@@ -72,6 +75,13 @@ pub enum Denial {
     #[error("Team \"{team}\" can't use host \"{host}\". An administrator can add it to the team's \"hosts\".")]
     TeamHost { team: String, host: String },
     #[error(
+        "User \"{user}\" doesn't have required permission \"host_use\" on resource \"host:{host}\". The host was computed from \
+         that user's input. The author can allow that by giving the input an enum or a pattern."
+    )]
+    ComputedHost { user: String, host: String },
+    #[error("The action locks its hosts, and an address in \"{parameter}\" is that of a registered host. {denial}")]
+    Lock { parameter: String, denial: Box<Denial> },
+    #[error(
         "The action's defaults can't refer to secrets, because user \"{author}\", who wrote or changed it, isn't an \
          administrator."
     )]
@@ -105,8 +115,15 @@ pub enum Denial {
     RunnerParameter { action: String, parameter: String },
     #[error("You can't set \"{parameter}\": action \"{action}\" is shared with you, and doesn't offer that parameter.")]
     SharedParameter { action: String, parameter: String },
-    #[error("The caller's value can't be used in \"{parameter}\" of action \"{action}\": {misuse}.")]
+    #[error(
+        "The caller's value can't be used in \"{parameter}\" of action \"{action}\": {misuse}. {AUTHORS_PERMISSION}"
+    )]
     CallerValue { action: String, parameter: String, misuse: Misuse },
+    #[error(
+        "\"{parameter}\" of action \"{action}\" has text that was computed from the caller's input, and may be the caller's own: \
+         {misuse}. {AUTHORS_PERMISSION}"
+    )]
+    ComputedValue { action: String, parameter: String, misuse: Misuse },
     #[error("You can't reuse the secrets of someone else's run. Enter your own value for {names}, or start a new run.")]
     SharedSecrets { names: String },
     #[error("You can't continue someone else's run, because it has secrets. Start a new run.")]

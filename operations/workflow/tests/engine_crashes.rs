@@ -136,7 +136,7 @@ fn begin() -> Begin {
         context: Object::new(),
         inputs,
         has_secrets: false,
-        untrusted: [].into(),
+        untrusted: Default::default(),
     }
 }
 

@@ -103,7 +103,7 @@ async fn values_read_back_or_fail_their_workflow(factory: &impl Factory) {
         engine()
             .begin(Begin {
                 has_secrets: false,
-                untrusted: [].into(),
+                untrusted: Default::default(),
                 id: id(number),
                 execution: id(number),
                 document,

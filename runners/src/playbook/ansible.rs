@@ -63,7 +63,7 @@ impl Ansible {
         let mut arguments = Vec::from_iter(parameters.inventory.iter().map(|source| format!("--inventory={source}")));
         let mut selected = SelectedHosts::default();
         if let Some(hosts) = &parameters.hosts {
-            selected = Box::pin(SelectedHosts::read(run, hosts)).await?;
+            selected = SelectedHosts::read(run, hosts)?;
             arguments
                 .push(format!("--inventory={}", workspace.write("hosts.json", &selected.inventory()).await?.display()));
         }

@@ -14,29 +14,23 @@ pub struct SelectedHosts(Vec<Host>);
 
 impl SelectedHosts {
     /// Fails unless the parameter `hosts` has only hosts that admission has selected.
-    pub async fn read(run: &Attempt<'_>, parameter: &Value) -> Result<Self, AttemptError> {
+    pub fn read(run: &Attempt<'_>, parameter: &Value) -> Result<Self, AttemptError> {
         let list = list_in(parameter).unwrap_or_default();
         let is_registered = |item| matches!(item, HostItem::Included(Selector::Host(_)));
-        let Some(selection) = run.execution.selection.as_ref().filter(|_| HostItem::split(&list).all(is_registered))
-        else {
+        if run.execution.selection.is_none() || !HostItem::split(&list).all(is_registered) {
             return Err(AttemptError::new(
                 "\"hosts\" takes selectors, such as group:web. For Ansible's own patterns, use \"limit\".",
             ));
-        };
-        let mut found =
-            domain::hosts::named(run.services, selection.hosts.keys().map(String::as_str).collect()).await?;
+        }
         let mut selected = Vec::new();
         for name in list.split(',').filter_map(Selector::host_in) {
-            let (host, admitted) = found
-                .remove(name)
-                .zip(selection.hosts.get(name))
-                .ok_or_else(|| AttemptError(format!("Host \"{name}\" was deleted.")))?;
+            let host = run.hosts.get(name).ok_or_else(|| AttemptError(format!("Host \"{name}\" was deleted.")))?;
             if host.rejected_key.is_some() {
                 return Err(AttemptError(format!(
                     "Host \"{name}\" has presented a host key that isn't trusted. Check it with `st2 host test {name}`, or leave it out with -host:{name}."
                 )));
             }
-            selected.push(Host { login: admitted.login.clone(), ..host });
+            selected.push(host.clone());
         }
         Ok(Self(selected))
     }

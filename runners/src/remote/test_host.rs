@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::Denial;
+use domain::executions::admit::hosts::PermittedHosts;
 use model::host::login_test::{LoginCheck, LoginStep, LoginTest};
 use model::host::selector::Selector;
 use model::{Host, Object, Status};
@@ -27,24 +27,12 @@ impl Runner for TestHost {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let name = text(&run.parameters.action, "name").unwrap_or_default();
         let host = domain::hosts::read(run.services, Selector::host_in(name).unwrap_or(name)).await?.doc;
-        require_right(run, &host).await?;
         let mut stop = run.stop.clone();
         tokio::select! {
             tested = Box::pin(test(run, &host)) => Ok(AttemptOutcome::new(Status::Succeeded, native_result(Ok(json!(tested?)), ""))),
             reason = stop.next() => Ok(AttemptOutcome::new(reason.status(), Value::Null)),
         }
     }
-}
-
-async fn require_right(run: &Attempt<'_>, host: &Host) -> Result<(), AttemptError> {
-    let user = run.execution.context.principal().unwrap_or(run.services.system_user());
-    if let Some(rights) = run.services.rbac.rights()
-        && !rights.can_use_host(user, host).await?
-        && !rights.can_maintain_host(user, host).await?
-    {
-        return Err(Denial::Host { user: user.to_string(), host: host.name.clone() }.into());
-    }
-    Ok(())
 }
 
 async fn test(run: &Attempt<'_>, host: &Host) -> Result<LoginTest, AttemptError> {
@@ -72,7 +60,8 @@ async fn log_in(
     checks: &mut Vec<LoginCheck>,
 ) -> Result<Result<Connection, LoginCheck>, AttemptError> {
     let parameters = Object::from_iter([("hosts".to_owned(), Selector::Host(&host.name).to_string().into())]);
-    let registered = RegisteredHosts::new(run.services, vec![host.clone()], &parameters).await?;
+    let permitted = PermittedHosts::of_test(run.services, run.execution, host).await?;
+    let registered = RegisteredHosts::new(run.services, &permitted, &parameters).await?;
     let destination =
         run.host.ssh.destinations(&parameters, &registered, None, &run.execution.id.to_string()).await?.pop();
     let destination = destination.ok_or_else(|| AttemptError::new("No host to test."))?;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use bus::{Delivery, Job, Queue};
 use domain::cluster::jobs::memory_for;
 use domain::executions::admit::direct_start::Offer;
+use domain::executions::admit::hosts::PermittedHosts;
 use domain::executions::record::secrets::ExecutionSecrets;
 use domain::executions::run::attempt_secrets::AttemptSecrets;
 use domain::executions::wait::inquiry;
@@ -316,6 +317,8 @@ async fn attempt(
     let parameters =
         until_store_answers(&stop, || plan.attempt_parameters(&shared.services, claimed, external, &paths)).await;
     let (parameters, decrypted) = parameters.ok_or_else(lost)??;
+    let permit = || Box::pin(PermittedHosts::of_attempt(&shared.services, &plan, claimed, &parameters));
+    let hosts = until_store_answers(&stop, permit).await.ok_or_else(lost)??;
     if plan.is_workflow() {
         let store = || Box::pin(executions::record::secrets::store_texts(&shared.services, claimed.id, &decrypted));
         until_store_answers(&stop, store).await.ok_or_else(lost)??;
@@ -344,14 +347,14 @@ async fn attempt(
         execution: claimed,
         action,
         parameters,
+        hosts,
         files,
         stop,
         live: LiveOutput::new(&shared.services, claimed, hidden),
         secrets: secrets.clone(),
         external_secrets: external.values(),
     };
-    let value_of = |name: &str| run.parameters.runner.get(name).or_else(|| run.parameters.action.get(name));
-    let hosts = executions::record::hosts::in_parameters(&plan, &secrets.lock(), value_of);
+    let hosts = executions::record::hosts::in_parameters(&plan, &secrets.lock(), |name| run.parameters.get(name));
     run.record_hosts(hosts).await;
     record_start(started);
     let ended = match &claimed.external {

@@ -9,7 +9,8 @@ use workflow::chain::{Begin, Definition};
 
 use super::Workflows;
 use super::authors::store_authors;
-use super::handoff::{HandoffError, untrusted_variables};
+use super::handoff::HandoffError;
+use super::origins::{self, CHAIN_CONTEXT};
 use crate::runner::{Attempt, AttemptError};
 
 impl Workflows {
@@ -60,6 +61,7 @@ async fn begin(
     parent.execution_id.set(execution.id);
     let settings = Basis::of(run.services, execution).await?.settings(run.services).await?;
     let config = Box::pin(workflow_config(run.services, execution, &settings, authors)).await?;
+    let untrusted = origins::at_start(run, CHAIN_CONTEXT);
     Ok(Begin {
         id: execution.workflow_id(),
         execution: execution.id,
@@ -74,6 +76,7 @@ async fn begin(
         display_published: run.parameters.runner.get("display_published") != Some(&Value::Bool(false)),
         skip_notify: texts(run.parameters.runner.get("skip_notify")),
         notify: execution.notify.clone(),
-        untrusted: untrusted_variables(run, ["__context", "action_context"]),
+        untrusted: untrusted.variables,
+        marks: untrusted.marks,
     })
 }

@@ -1,6 +1,5 @@
 //! The runners of workflows: each reads a definition, begins the workflow in the engine, and releases the execution.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -20,6 +19,7 @@ use workflow_state::StateError;
 use super::Workflows;
 use super::authors::store_authors;
 use super::inspect::{MistralFile, examine_for, examine_mistral_for};
+use super::origins::{self, ORQUESTA_CONTEXT};
 use super::reconcile::LOST_STATE;
 use super::rerun::Rerun;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
@@ -114,6 +114,7 @@ impl Workflows {
         }
         let execution = run.execution;
         let id = execution.workflow_id();
+        let untrusted = origins::at_start(run, ORQUESTA_CONTEXT);
         let begin = engine::Begin {
             id,
             execution: execution.id,
@@ -121,7 +122,7 @@ impl Workflows {
             context: context_of(run, id),
             inputs: std::mem::take(&mut run.parameters.action),
             has_secrets: run.has_secrets(),
-            untrusted: untrusted_variables(run, ["st2", "parent"]),
+            untrusted,
         };
         Ok(self.engine.begin(begin).await?)
     }
@@ -144,6 +145,7 @@ impl Workflows {
             let warning = describe(warning.spec_path.as_deref(), &warning.message);
             tracing::warn!(action = %run.execution.action, warning, "the workflow is invalid");
         }
+        let untrusted = origins::at_start(run, ORQUESTA_CONTEXT);
         let parameters = &run.parameters.runner;
         let workflow = Workbook::read(&document).main(&run.execution.action, text(parameters, "workflow"));
         let workflow = workflow.map_err(|error| HandoffError::refused(&error.to_string()))?;
@@ -158,7 +160,8 @@ impl Workflows {
             target: text(parameters, "task_name").map(str::to_owned),
             inputs,
             has_secrets: run.has_secrets(),
-            is_untrusted: !untrusted_variables(run, ["st2", "parent"]).is_empty(),
+            is_untrusted: !untrusted.variables.is_empty(),
+            marks: untrusted.marks,
             context: context_of(run, id),
         };
         Ok(self.engine.begin_mistral(begin).await?)
@@ -272,16 +275,6 @@ async fn definition_text(run: &Attempt<'_>) -> Result<String, HandoffError> {
         text.map_err(|error| AttemptError(format!("The definition {} can't be read: {error}", file.display())))?;
     store_authors(run, &pack, &file, &text).await?;
     Ok(text)
-}
-
-/// Returns the variables that may contain untrusted text when a workflow begins: parameters, and those that show the
-/// execution's context.
-pub(super) fn untrusted_variables(run: &Attempt<'_>, of_context: [&str; 2]) -> BTreeSet<String> {
-    let mut untrusted = executions::admit::untrusted::text_of(run.services, run.execution);
-    if untrusted.in_context {
-        untrusted.parameters.extend(of_context.map(str::to_owned));
-    }
-    untrusted.parameters
 }
 
 /// Returns the context of a workflow's expressions, besides its inputs.

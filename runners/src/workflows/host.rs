@@ -285,12 +285,24 @@ impl NodeHost {
         }
     }
 
-    /// Marks the result of a workflow as untrusted for its parent, unless the parent expects that of its parameters.
-    async fn distrust_result(&self, execution: Versioned<Execution>) -> Result<Versioned<Execution>, HostError> {
-        if execution.parent.is_none() || !execution.untrusted.parameters.is_empty() {
+    /// Records the origin of a workflow's result for its parent, which expects untrusted text of untrusted parameters.
+    async fn record_origin(
+        &self,
+        execution: Versioned<Execution>,
+        report: &StatusReport,
+    ) -> Result<Versioned<Execution>, HostError> {
+        let is_unexpected = report.is_untrusted && execution.untrusted.parameters.is_empty();
+        if execution.parent.is_none() || (!is_unexpected && report.marks.is_empty()) {
             return Ok(execution);
         }
-        let mark = |execution: &mut Execution, _| Ok(!std::mem::replace(&mut execution.untrusted.in_result, true));
+        let mark = |execution: &mut Execution, _| {
+            let before = (execution.untrusted.in_result, execution.marks.clone());
+            execution.untrusted.in_result |= is_unexpected;
+            if !report.marks.is_empty() {
+                execution.marks.get_or_insert_default().result = Some(report.marks.clone());
+            }
+            Ok(before != (execution.untrusted.in_result, execution.marks.clone()))
+        };
         executions::update(&self.services, execution.id, mark).await.map(Arc::unwrap_or_clone).map_err(failed)
     }
 
@@ -434,7 +446,7 @@ impl WorkflowHost for NodeHost {
             if cancels_parent(&execution) {
                 self.notify_parent(&execution, report.at).await?;
             }
-            let execution = if report.is_untrusted { self.distrust_result(execution).await? } else { execution };
+            let execution = self.record_origin(execution, report).await?;
             return self.end(execution, status, report.result.clone().unwrap_or_default()).await;
         }
         let before = execution.status;

@@ -49,6 +49,7 @@ pub(super) async fn admit_task(
         parameters,
         is_rendered: order.chain.is_some(),
         untrusted: order.untrusted.clone(),
+        marks: order.marks.clone(),
         fragments: order.fragments.clone(),
         empty_literals: order.empty_literals.clone(),
         context: task_context(parent, workflow, order),

@@ -12,6 +12,7 @@ mod launch;
 mod nesting;
 mod notices;
 mod obstacle;
+mod origins;
 mod parents;
 mod past_values;
 mod reconcile;

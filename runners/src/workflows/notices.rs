@@ -2,11 +2,12 @@
 
 use budget::Budget;
 use domain::executions::admit::untrusted::has_untrusted_result;
-use domain::executions::record::unfinished;
+use domain::executions::record::{marks, unfinished};
 use domain::executions::run::remote_work;
 use domain::executions::show::{failure, view};
 use domain::{Result, Services};
 use model::execution::{HiddenFailure, PauseOrigin};
+use model::origin::Marks;
 use model::{Execution, Id, Resource as _, Status, Timestamp};
 use serde_json::Value;
 use store::{Condition, Query, StoreExt};
@@ -24,6 +25,10 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
     let (now, mut notices) = (services.now(), Vec::new());
     if task.status.is_completed() && has_untrusted_result(services, task).await? {
         notices.push(message::untrusted_result(task.id, task.attempt, now));
+    }
+    let marks = if task.status.is_completed() { marks::of_result(task) } else { Marks::default() };
+    if !marks.is_empty() {
+        notices.push(message::result_marks(task.id, task.attempt, marks, now));
     }
     if task.remote_work.is_some() {
         Box::pin(remote_work::pass_to_workflow(services, task)).await?;

@@ -22,6 +22,7 @@ pub(super) async fn complete(services: &Services, task: &mut Task<'_>, step: &St
         }
         _ => current.as_ref().unwrap_or(stored),
     };
+    task.marks = task.marks.take().map(|marks| action.marks_of_call(&task.parameters, &marks));
     let call = action.call(task.parent.registered_action(), task.name, step, std::mem::take(&mut task.parameters));
     let (action, parameters) = call.map_err(DomainError::Invalid)?;
     let is_constant = |name: &&String| *name == "hosts" && !task.untrusted.contains("host");

@@ -123,7 +123,7 @@ fn order(parent: Id, name: &str, action: &str) -> ChildExecutionRequest {
         item: None,
         action: action.to_owned(),
         input: Value::Null.into(),
-        untrusted: [].into(),
+        untrusted: Default::default(),
         delay: None,
         at: now(),
         pool: None,
@@ -324,6 +324,7 @@ async fn a_pause_that_was_shown_is_told_by_the_next_report() {
     let child = bench.running(Some(above)).await.id;
     let report = StatusReport {
         is_untrusted: false,
+        marks: Default::default(),
         execution: child,
         status: workflow::orquesta::Status::Paused,
         result: None,
@@ -375,7 +376,7 @@ async fn a_workflow_has_begun_though_its_launches_are_not_marked() {
         document: Document::load("tasks:\n  a: {action: p.plain}\n").unwrap(),
         context: Object::new(),
         inputs: Object::new(),
-        untrusted: [].into(),
+        untrusted: Default::default(),
         has_secrets: false,
     };
     workflows.engine.begin(begin).await.unwrap();
@@ -398,7 +399,7 @@ async fn a_task_that_completes_during_reconciliation_needs_no_repair() {
             document: Document::load("tasks:\n  a: {action: p.plain}\n  b: {action: p.plain}\n").unwrap(),
             context: Object::new(),
             inputs: Object::new(),
-            untrusted: [].into(),
+            untrusted: Default::default(),
             has_secrets: false,
         };
         workflows.engine.begin(begin).await.unwrap();

@@ -52,18 +52,24 @@ pub(crate) struct Compiled {
     may_take_long: bool,
 }
 
+/// Fails if a template is too long or too deep to be parsed.
+pub(crate) fn check_size(text: &str) -> Result<(), RawEvalError> {
+    if text.len() > MAX_TEMPLATE_MIB << 20 {
+        return Err(RawEvalError::limit(format_args!("the template is longer than {MAX_TEMPLATE_MIB} MiB")));
+    }
+    if complexity::is_too_complex(text) {
+        return Err(RawEvalError::limit(complexity::TOO_COMPLEX));
+    }
+    Ok(())
+}
+
 impl Compiled {
     pub(crate) fn new(env: &'static Environment<'static>, source: Source<'_>) -> Result<Self, RawEvalError> {
         let text = match source {
             Source::Template(text) => Cow::Borrowed(text),
             Source::Expression(text) => Cow::Owned(format!("{{{{ {text} }}}}")),
         };
-        if text.len() > MAX_TEMPLATE_MIB << 20 {
-            return Err(RawEvalError::limit(format_args!("the template is longer than {MAX_TEMPLATE_MIB} MiB")));
-        }
-        if complexity::is_too_complex(&text) {
-            return Err(RawEvalError::limit(complexity::TOO_COMPLEX));
-        }
+        check_size(&text)?;
         let written = Box::from(&*text);
         let text = dialect::to_engine(&text);
         let parsed = parse(&text, TEMPLATE, SyntaxConfig::default()).map_err(|error| syntax_error(&error, source))?;

@@ -28,9 +28,7 @@ pub(crate) static BASE: LazyLock<Environment<'static>> = LazyLock::new(|| {
     env.set_debug(true);
     env.set_fuel(Some(MAX_FUEL));
     env.set_recursion_limit(MAX_RECURSION);
-    if let Ok(syntax) = SyntaxConfig::builder().trim_blocks(true).lstrip_blocks(true).build() {
-        env.set_syntax(syntax);
-    }
+    env.set_syntax(syntax());
     env.set_formatter(|out: &mut minijinja::Output<'_>, _: &mut State<'_, '_>, value: &Jinja| {
         let written = match value.as_str() {
             Some(text) => out.write_str(text),
@@ -51,6 +49,10 @@ pub(super) static LENIENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     env.set_undefined_behavior(UndefinedBehavior::Lenient);
     env
 });
+
+pub(crate) fn syntax() -> SyntaxConfig {
+    SyntaxConfig::builder().trim_blocks(true).lstrip_blocks(true).build().unwrap_or_default()
+}
 
 /// Returns `true` if the text contains a tag or comment of Jinja.
 pub fn is_template(text: &str) -> bool {

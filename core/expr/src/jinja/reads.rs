@@ -1,12 +1,12 @@
 //! The variables that a template reads, and the members that it reads of them.
 
-use minijinja::machinery::ast::{Expr, Stmt};
+use minijinja::machinery::ast::Expr;
 use minijinja::machinery::parse;
 use minijinja::syntax::SyntaxConfig;
 
 use super::dialect;
 use super::engine::{compile, is_template};
-use super::tree::{arguments, expressions, operands};
+use super::tree::{arguments, contents, expressions, operands};
 
 /// Returns `true` if a template may read a variable. One that can't be compiled by itself may read any.
 pub fn may_read(template: &str, variable: &str) -> bool {
@@ -32,19 +32,7 @@ pub fn member_paths(template: &str, variable: &str) -> Option<Vec<Vec<String>>> 
     let (mut statements, mut open) = (vec![&parsed], Vec::new());
     while let Some(statement) = statements.pop() {
         open.extend(expressions(statement));
-        let (inner, body, other): (&[Expr<'_>], &[Stmt<'_>], &[Stmt<'_>]) = match statement {
-            Stmt::Template(all) => (&[], &all.children, &[]),
-            Stmt::ForLoop(each) => (each.filter_expr.as_slice(), &each.body, &each.else_body),
-            Stmt::IfCond(choice) => (&[], &choice.true_body, &choice.false_body),
-            Stmt::WithBlock(block) => (&[], &block.body, &[]),
-            Stmt::SetBlock(block) => (block.filter.as_slice(), &block.body, &[]),
-            Stmt::AutoEscape(block) => (std::slice::from_ref(&block.enabled), &block.body, &[]),
-            Stmt::FilterBlock(block) => (&[], &block.body, &[]),
-            Stmt::Block(block) => (&[], &block.body, &[]),
-            Stmt::Macro(block) => (&block.defaults, &block.body, &[]),
-            Stmt::CallBlock(block) => (&block.macro_decl.defaults, &block.macro_decl.body, &[]),
-            _ => continue,
-        };
+        let (inner, body, other) = contents(statement);
         open.extend(inner);
         statements.extend(body.iter().chain(other));
     }

@@ -28,7 +28,7 @@ pub(super) fn operands<'a, 't>(expr: &'a Expr<'t>) -> Vec<&'a Expr<'t>> {
 }
 
 /// The expressions that a statement evaluates outside of its body.
-pub(super) fn expressions<'a, 't>(statement: &'a Stmt<'t>) -> Vec<&'a Expr<'t>> {
+pub(crate) fn expressions<'a, 't>(statement: &'a Stmt<'t>) -> Vec<&'a Expr<'t>> {
     match statement {
         Stmt::EmitExpr(output) => vec![&output.expr],
         Stmt::ForLoop(iteration) => vec![&iteration.iter],
@@ -42,6 +42,23 @@ pub(super) fn expressions<'a, 't>(statement: &'a Stmt<'t>) -> Vec<&'a Expr<'t>> 
     }
 }
 
+/// The expressions that a statement evaluates inside its body, that body, and the one after `else`.
+pub(crate) fn contents<'a, 't>(statement: &'a Stmt<'t>) -> (&'a [Expr<'t>], &'a [Stmt<'t>], &'a [Stmt<'t>]) {
+    match statement {
+        Stmt::Template(all) => (&[], &all.children, &[]),
+        Stmt::ForLoop(each) => (each.filter_expr.as_slice(), &each.body, &each.else_body),
+        Stmt::IfCond(choice) => (&[], &choice.true_body, &choice.false_body),
+        Stmt::WithBlock(block) => (&[], &block.body, &[]),
+        Stmt::SetBlock(block) => (block.filter.as_slice(), &block.body, &[]),
+        Stmt::AutoEscape(block) => (std::slice::from_ref(&block.enabled), &block.body, &[]),
+        Stmt::FilterBlock(block) => (&[], &block.body, &[]),
+        Stmt::Block(block) => (&[], &block.body, &[]),
+        Stmt::Macro(block) => (&block.defaults, &block.body, &[]),
+        Stmt::CallBlock(block) => (&block.macro_decl.defaults, &block.macro_decl.body, &[]),
+        _ => (&[], &[], &[]),
+    }
+}
+
 /// The values that a call passes.
 pub(super) fn arguments<'a, 't>(args: &'a [CallArg<'t>]) -> impl Iterator<Item = &'a Expr<'t>> {
     args.iter().map(|argument| match argument {
@@ -50,7 +67,7 @@ pub(super) fn arguments<'a, 't>(args: &'a [CallArg<'t>]) -> impl Iterator<Item =
 }
 
 /// The names that an assignment binds: `a`, or `a, (b, c)`. The target `n.a` binds none.
-pub(super) fn targets<'t>(target: &Expr<'t>) -> Vec<&'t str> {
+pub(crate) fn targets<'t>(target: &Expr<'t>) -> Vec<&'t str> {
     match target {
         Expr::Var(variable) => vec![variable.id],
         Expr::List(list) => list.items.iter().flat_map(targets).collect(),
@@ -59,7 +76,7 @@ pub(super) fn targets<'t>(target: &Expr<'t>) -> Vec<&'t str> {
     }
 }
 
-pub(super) fn statements<'a, 't>(template: &'a Stmt<'t>) -> &'a [Stmt<'t>] {
+pub(crate) fn statements<'a, 't>(template: &'a Stmt<'t>) -> &'a [Stmt<'t>] {
     match template {
         Stmt::Template(template) => &template.children,
         other => std::slice::from_ref(other),

@@ -3,11 +3,13 @@
 use std::sync::Arc;
 
 use model::execution::TemplateFragment;
+use model::origin::{Composition, Marks};
 use serde_json::Value;
 
 use crate::error::RenderError;
 use crate::jinja::Context;
 use crate::jinja::engine::{Compiled, compile};
+use crate::origin::trace_rendered;
 
 pub(super) struct Fragments<'v> {
     value: &'v Value,
@@ -46,5 +48,39 @@ impl<'v> Fragments<'v> {
             }
         }
         Ok(value)
+    }
+
+    /// Returns the marks of the rendered value. `given` are those of the value before, and `marks_of` returns a variable's.
+    pub(super) fn trace(
+        &self,
+        given: &Marks,
+        rendered: &Value,
+        context: &Context<'_>,
+        marks_of: &dyn Fn(Option<&str>) -> Marks,
+    ) -> Marks {
+        let output = |fragment: &TemplateFragment, compiled: &Compiled| {
+            let text = Value::from(context.with(|variables| compiled.text(variables)).unwrap_or_default());
+            let marks = trace_rendered(&fragment.text.as_str().into(), &text, context, marks_of);
+            (text, marks)
+        };
+        let locate = || {
+            let text = self.value.as_str()?;
+            let mut composed = Composition::default();
+            let mut end = 0;
+            for (fragment, compiled) in &self.templates {
+                composed.push_part(text, end..fragment.offset, given);
+                end = fragment.offset.saturating_add(fragment.text.len());
+                let (inserted, marks) = output(fragment, compiled);
+                composed.push(&inserted, &marks);
+            }
+            composed.push_part(text, end..text.len(), given);
+            composed.into_marks(rendered.as_str()?)
+        };
+        let bound = || {
+            let inserted = self.templates.iter().map(|(fragment, compiled)| output(fragment, compiled));
+            let inserted = inserted.map(|(text, marks)| marks.computed(Some(&text)));
+            inserted.chain([given.clone().changed(Some(self.value))]).collect()
+        };
+        if self.templates.is_empty() { given.clone() } else { locate().unwrap_or_else(bound) }
     }
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, LazyLock};
 
 use fancy_regex::Regex;
+use model::origin::{Marks, MarksByName, Origins};
 use model::{Json, Object};
 use petgraph::Incoming;
 use petgraph::algo::kosaraju_scc;
@@ -14,13 +15,14 @@ use pycompat::json::dumps;
 use serde_json::Value;
 
 use super::fragments::Fragments;
-use super::{GivenParameters, LiveParameters};
+use super::{GivenParameters, LiveParameters, permitted};
 use crate::error::{ParamError, RawEvalError, RenderError};
 use crate::jinja::engine::{Compiled, compile, is_global};
 use crate::jinja::unparsed::as_unparsed;
 use crate::jinja::{Context, nested};
 use crate::keys::PackKeys;
-use crate::variables::{Data, Variables};
+use crate::origin::trace_rendered;
+use crate::variables::{Data, Overlay};
 
 struct Node<'v> {
     name: String,
@@ -31,13 +33,32 @@ struct Node<'v> {
     is_untrusted: bool,
     /// Set if its template is a default, and not the caller's.
     is_default: bool,
+    /// The marks of what was given.
+    marks: Marks,
+}
+
+impl Node<'_> {
+    /// Returns the marks of its rendered value. `known` has those of the variables that it uses.
+    fn trace(&self, value: &Value, context: &Context<'_>, known: &MarksByName) -> Marks {
+        let marks_of = |name: Option<&str>| match name {
+            Some(name) => known.get(name).cloned().unwrap_or_default(),
+            None => known.values().cloned().collect(),
+        };
+        match &self.template {
+            None => self.marks.clone(),
+            Some(Template::Text(_, source) | Template::Container(_, source)) => {
+                Marks::from_iter([self.marks.clone().changed(None), trace_rendered(source, value, context, &marks_of)])
+            }
+            Some(Template::Fragments(fragments)) => fragments.trace(&self.marks, value, context, &marks_of),
+        }
+    }
 }
 
 enum Template<'v> {
     /// With its source.
-    Text(Arc<Compiled>, &'v str),
-    /// The JSON of a list or object.
-    Container(Arc<Compiled>),
+    Text(Arc<Compiled>, &'v Value),
+    /// The JSON of a list or object, with that list or object.
+    Container(Arc<Compiled>, &'v Value),
     Fragments(Fragments<'v>),
 }
 
@@ -102,6 +123,7 @@ impl<'v> Graph<'v> {
             template: None,
             is_untrusted: false,
             is_default: false,
+            marks: self.given.marks.get(name).cloned().unwrap_or_default(),
         });
         self.index.insert(name.to_owned(), node);
         node
@@ -131,9 +153,10 @@ impl<'v> Graph<'v> {
         }
         let compiled = compiled.map_err(|error| failed(name, &error))?;
         let node = self.add_uses(name, compiled.names.iter());
-        self.nodes[node].template = Some(match value.as_str() {
-            Some(source) => Template::Text(compiled, source),
-            None => Template::Container(compiled),
+        self.nodes[node].template = Some(if value.is_string() {
+            Template::Text(compiled, value)
+        } else {
+            Template::Container(compiled, value)
         });
         Ok(())
     }
@@ -172,6 +195,9 @@ impl<'v> Graph<'v> {
                 self.add(name, default)?;
                 let node = self.node(name);
                 self.nodes[node].is_default |= has_template(default);
+                if self.nodes[node].is_default || self.nodes[node].template.is_none() {
+                    self.nodes[node].marks = Marks::default();
+                }
             }
         }
         Ok(())
@@ -207,7 +233,8 @@ impl<'v> Graph<'v> {
                 cyclic.into_iter().collect::<Vec<_>>().join(", ")
             )));
         }
-        let (mut resolved, mut untrusted) = (Object::new(), BTreeSet::new());
+        let mut resolved = Object::new();
+        let mut origins = Origins { untrusted: BTreeSet::new(), marks: self.given.marks.clone() };
         let wanted = only.map(|names| self.used_by(names));
         for node in
             groups.into_iter().flatten().filter(|node| wanted.as_ref().is_none_or(|wanted| wanted.contains(node)))
@@ -215,9 +242,9 @@ impl<'v> Graph<'v> {
             if self.nodes.neighbors_directed(node, Incoming).any(|used| self.nodes[used].is_untrusted) {
                 self.nodes[node].is_untrusted = true;
             }
-            let Node { name, value, template, is_untrusted, is_default } = &self.nodes[node];
+            let Node { name, value, template, is_untrusted, is_default, .. } = &self.nodes[node];
             if *is_untrusted {
-                untrusted.insert(name.clone());
+                origins.untrusted.insert(name.clone());
             }
             if !self.given.values.contains_key(name) && !self.schemas.iter().any(|schemas| schemas.contains_key(name)) {
                 continue;
@@ -228,7 +255,7 @@ impl<'v> Graph<'v> {
             }
             let are_required = if *is_default { self.context.keys.requires_keys() } else { self.given.requires_keys };
             let context = Context {
-                vars: &Rendered { parameters: &resolved, outer: self.context.vars },
+                vars: &Overlay { front: &resolved, outer: self.context.vars },
                 keys: &PackKeys { keys: self.context.keys, are_required },
             };
             let limit = |limit: budget::LimitExceeded| RenderError::from(RawEvalError::from(limit));
@@ -238,14 +265,20 @@ impl<'v> Graph<'v> {
                 (None, None) => value.map_or(Ok(Value::Null), Data::to_value).map_err(limit),
             };
             let explain = |error| if are_required { self.name_missing_setting(node, error) } else { error };
-            resolved.insert(name.clone(), value.map_err(|error| failed(name, &explain(error)))?);
+            let value = value.map_err(|error| failed(name, &explain(error)))?;
+            if !origins.marks.is_empty() {
+                let marks = self.nodes[node].trace(&value, &context, &origins.marks);
+                origins.marks.remove(name);
+                permitted(marks, name, &value, self.schemas).add_to(&mut origins.marks, name);
+            }
+            resolved.insert(name.clone(), value);
         }
-        Ok(LiveParameters { values: resolved, untrusted })
+        Ok(LiveParameters { values: resolved, origins })
     }
 
     /// Replaces Jinja's message about a missing attribute, if that is a setting.
     fn name_missing_setting(&self, node: NodeIndex, error: RenderError) -> RenderError {
-        let Some(Template::Text(compiled, _) | Template::Container(compiled)) = &self.nodes[node].template else {
+        let Some(Template::Text(compiled, _) | Template::Container(compiled, _)) = &self.nodes[node].template else {
             return error;
         };
         let text = error.to_string();
@@ -273,27 +306,9 @@ impl<'v> Graph<'v> {
         if !self.is_parsed(name) || is_used || !compiled.names.iter().any(is_large) {
             return None;
         }
-        let typed = compile(source, true).ok()?;
+        let typed = compile(source.as_str()?, true).ok()?;
         let value = budget::Budget::transient(|| context.with(|variables| typed.value(variables))).ok()?;
         as_unparsed(&value).cloned()
-    }
-}
-
-/// The parameters that are rendered so far, in front of the variables of the context.
-#[derive(Debug)]
-struct Rendered<'a> {
-    parameters: &'a Object,
-    outer: &'a dyn Variables,
-}
-
-impl Variables for Rendered<'_> {
-    fn get(&self, name: &str) -> Option<Data<'_>> {
-        self.parameters.get(name).map(Data::from).or_else(|| self.outer.get(name))
-    }
-
-    fn iter(&self) -> Box<dyn Iterator<Item = (&String, Data<'_>)> + '_> {
-        let outer = self.outer.iter().filter(|(name, _)| !self.parameters.contains_key(*name));
-        Box::new(outer.chain(Variables::iter(self.parameters)))
     }
 }
 
@@ -309,7 +324,7 @@ fn with_typed_insertions(json: &str) -> Cow<'_, str> {
 fn render(template: &Template<'_>, context: &Context<'_>) -> Result<Value, RenderError> {
     match template {
         Template::Text(compiled, _) => context.with(|variables| compiled.text(variables)).map(Value::String),
-        Template::Container(compiled) => nested::render(compiled, context),
+        Template::Container(compiled, _) => nested::render(compiled, context),
         Template::Fragments(fragments) => fragments.render(context),
     }
 }

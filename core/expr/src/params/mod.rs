@@ -12,6 +12,7 @@ mod hosts;
 use std::collections::BTreeSet;
 
 use model::execution::TemplateFragment;
+use model::origin::{Composition, Marks, MarksByName, Origins};
 use model::{ConfigDuration, Object};
 use serde_json::Value;
 
@@ -31,6 +32,14 @@ pub struct FinalParameters {
     pub runner: Object,
     /// Parameters that only the action's schema names.
     pub action: Object,
+    /// The parts of both that users whom roles limit have chosen.
+    pub marks: MarksByName,
+}
+
+impl FinalParameters {
+    pub fn get(&self, name: &str) -> Option<&Value> {
+        self.runner.get(name).or_else(|| self.action.get(name))
+    }
 }
 
 /// Schemas of an action's parameters, and of its runner's.
@@ -45,6 +54,8 @@ pub struct GivenParameters<'a> {
     /// Parameters that may contain untrusted text. Only their `fragments` are templates.
     pub untrusted: &'a BTreeSet<String>,
     pub fragments: &'a [TemplateFragment],
+    /// The marks of the parameters, and of the variables of the context.
+    pub marks: &'a MarksByName,
     /// Variables of the context that may contain untrusted text.
     pub untrusted_variables: &'a [&'a str],
     /// Set if missing keys are errors in their templates. For defaults, the context's keys decide that.
@@ -57,11 +68,13 @@ impl<'a> GivenParameters<'a> {
     /// Creates parameters without untrusted text.
     pub fn new(values: &'a Object, is_rendered: bool) -> Self {
         static NONE: BTreeSet<String> = BTreeSet::new();
+        static UNMARKED: MarksByName = MarksByName::new();
         Self {
             values,
             is_rendered,
             untrusted: &NONE,
             fragments: &[],
+            marks: &UNMARKED,
             untrusted_variables: &[],
             requires_keys: false,
             durations: &[],
@@ -88,8 +101,8 @@ impl<'a> GivenParameters<'a> {
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct LiveParameters {
     pub values: Object,
-    /// Parameters that were untrusted, or are computed from something that is. Includes defaults that `values` lacks.
-    pub untrusted: BTreeSet<String>,
+    /// The untrusted parameters include defaults that `values` lacks.
+    pub origins: Origins,
 }
 
 /// Returns `true` if a template may read a variable that `is_selected` accepts.
@@ -107,19 +120,20 @@ pub fn render_request(
     given: GivenParameters<'_>,
     context: &Context<'_>,
 ) -> Result<LiveParameters, ParamError> {
-    let LiveParameters { values: mut resolved, mut untrusted } = resolve(schemas, given, context)?;
+    let LiveParameters { values: mut resolved, mut origins } = resolve(schemas, given, context)?;
     let (durations, given) = (given.durations, given.values);
-    untrusted.retain(|name| given.contains_key(name) || schemas.iter().any(|schema| schema.contains_key(name)));
+    origins.untrusted.retain(|name| given.contains_key(name) || schemas.iter().any(|schema| schema.contains_key(name)));
     let templates = schemas.iter().flat_map(|schema| schema.iter()).filter(|(name, schema)| {
         schema.get("default").is_some_and(has_template) && !is_immutable(schema) && !given.contains_key(*name)
     });
     let mut live = Object::new();
     for name in given.keys().chain(templates.map(|(name, _)| name)) {
         if let Some(value) = resolved.remove(name) {
-            live.insert(name.clone(), cast_parameter(name, value, schemas, durations)?);
+            live.insert(name.clone(), cast_marked(name, value, schemas, durations, &mut origins.marks)?);
         }
     }
-    Ok(LiveParameters { values: live, untrusted })
+    origins.marks.retain(|name, _| live.contains_key(name));
+    Ok(LiveParameters { values: live, origins })
 }
 
 /// Returns the given parameters that are templates, rendered but not cast. Defaults are rendered only if these use them.
@@ -128,11 +142,12 @@ pub fn render_templates(
     schemas: Schemas<'_>,
     given: GivenParameters<'_>,
     context: &Context<'_>,
-) -> Result<Object, ParamError> {
+) -> Result<LiveParameters, ParamError> {
     let is_fixed = |name: &String| schemas.iter().any(|schema| schema.get(name).is_some_and(is_immutable));
     let names: Vec<&String> = given.templates().filter(|name| !is_fixed(name)).collect();
-    let mut rendered = Graph::new(schemas, given, context)?.resolve(Some(&names))?.values;
-    rendered.retain(|name, _| names.contains(&name));
+    let mut rendered = Graph::new(schemas, given, context)?.resolve(Some(&names))?;
+    rendered.values.retain(|name, _| names.contains(&name));
+    rendered.origins.marks.retain(|name, _| names.contains(&name));
     Ok(rendered)
 }
 
@@ -149,19 +164,19 @@ pub fn render_live(
 /// Completes the parameters when an execution starts: adds defaults (null where there is none), renders these, casts
 /// all values and splits them. Values in `live` are not rendered again.
 pub fn render_final(schemas: Schemas<'_>, live: &Object, context: &Context<'_>) -> Result<FinalParameters, ParamError> {
-    render_final_with_durations(schemas, live, &[], context)
+    complete(schemas, GivenParameters::new(live, true), context)
 }
 
-/// Like [`render_final`], but with [`GivenParameters::durations`].
-pub fn render_final_with_durations(
+/// Like [`render_final`], for rendered parameters with their durations and marks.
+pub fn complete(
     schemas: Schemas<'_>,
-    live: &Object,
-    durations: &[(&str, u64)],
+    live: GivenParameters<'_>,
     context: &Context<'_>,
 ) -> Result<FinalParameters, ParamError> {
     let [action_schema, runner_schema] = schemas;
     let mut result = FinalParameters::default();
-    for (name, value) in resolve(schemas, GivenParameters::new(live, true), context)?.values {
+    let LiveParameters { values, mut origins } = resolve(schemas, live, context)?;
+    for (name, value) in values {
         let side = if runner_schema.contains_key(&name) {
             &mut result.runner
         } else if action_schema.contains_key(&name) {
@@ -169,9 +184,11 @@ pub fn render_final_with_durations(
         } else {
             continue;
         };
-        let value = cast_parameter(&name, value, schemas, durations)?;
+        let value = cast_marked(&name, value, schemas, live.durations, &mut origins.marks)?;
         side.insert(name, value);
     }
+    origins.marks.retain(|name, _| result.get(name).is_some());
+    result.marks = origins.marks;
     Ok(result)
 }
 
@@ -192,12 +209,40 @@ fn resolve(
         return Graph::new(schemas, given, context)?.resolve(None);
     }
     let mut resolved = given.values.clone();
+    let mut origins = Origins::of_untrusted(given.untrusted.iter().cloned());
+    for (name, marks) in given.marks {
+        let is_fixed = schemas.iter().any(|schemas| schemas.get(name).is_some_and(is_immutable));
+        if let Some(value) = resolved.get(name).filter(|_| !is_fixed) {
+            permitted(marks.clone(), name, value, schemas).add_to(&mut origins.marks, name);
+        }
+    }
     for (name, schema) in schemas.iter().flat_map(|schema| schema.iter()) {
         if resolved.get(name).is_none_or(Value::is_null) || is_immutable(schema) {
             resolved.insert(name.clone(), schema.get("default").cloned().unwrap_or_default());
         }
     }
-    Ok(LiveParameters { values: resolved, untrusted: given.untrusted.clone() })
+    Ok(LiveParameters { values: resolved, origins })
+}
+
+/// Applies what the schemas of a parameter permit to the marks of its value.
+pub fn permitted(marks: Marks, name: &str, value: &Value, [action, runner]: Schemas<'_>) -> Marks {
+    marks.permitted(action.get(name).or_else(|| runner.get(name)).unwrap_or(&Value::Null), value)
+}
+
+/// Casts a parameter, and adapts its marks.
+fn cast_marked(
+    name: &str,
+    value: Value,
+    schemas: Schemas<'_>,
+    durations: &[(&str, u64)],
+    all: &mut MarksByName,
+) -> Result<Value, ParamError> {
+    let Some(marks) = all.remove(name) else { return cast_parameter(name, value, schemas, durations) };
+    let cast = cast_parameter(name, value.clone(), schemas, durations)?;
+    let joined = || Composition::joined(value.as_array()?, &marks, ",", &Marks::default()).into_marks(cast.as_str()?);
+    let marks = if cast == value { marks } else { joined().unwrap_or_else(|| marks.changed(Some(&value))) };
+    permitted(marks.bounded(Some(&cast)), name, &cast, schemas).add_to(all, name);
+    Ok(cast)
 }
 
 fn cast_parameter(

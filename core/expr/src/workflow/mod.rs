@@ -6,15 +6,16 @@
 mod functions;
 mod inspection;
 mod marked;
+mod reads;
 pub(crate) mod scope;
 pub mod steps;
 mod structure;
 pub(crate) mod template;
-mod text;
-mod untrusted;
+pub(crate) mod text;
 
-use std::collections::BTreeSet;
+use std::borrow::Cow;
 
+use model::origin::{Marks, Origin, Origins};
 use model::{Json, JsonMap, Object};
 use serde_json::Value;
 
@@ -22,6 +23,7 @@ pub use crate::error::EvalError;
 pub use crate::variables::Variables;
 pub use inspection::{InvalidExpression, Variable, calls, each_text, function_names, validate, variables};
 pub use model::execution::{TemplateFragment, UntrustedData};
+use reads::MarkedScope;
 pub use scope::{CurrentTask, Dialect, NoTasks, Scope, Tasks};
 pub use text::{Language, is_expression};
 
@@ -29,8 +31,7 @@ pub use text::{Language, is_expression};
 #[derive(Debug, Clone, PartialEq)]
 pub struct Traced<T = Json> {
     pub value: T,
-    /// Set if it was computed from [`UntrustedData`].
-    pub is_untrusted: bool,
+    pub origin: Origin,
 }
 
 /// Evaluates all expressions inside a value, keys of mappings too. A text that is exactly one expression keeps the type
@@ -44,70 +45,90 @@ fn parse(value: Json) -> Result<Value, EvalError> {
     value.charged_value().map_err(EvalError::from)
 }
 
-/// Like [`evaluate`], but also tells whether the result is untrusted. Large data that is only passed on stays unparsed.
+/// Returns a result in which marks can be located. Large data isn't parsed for that.
+fn examined(value: &Json) -> Option<Cow<'_, Value>> {
+    value.as_parsed().map(Cow::Borrowed).or_else(|| (!value.is_large()).then(|| value.value()))
+}
+
+/// Like [`evaluate`], but also returns the origin of the result. Large data that is only passed on stays unparsed.
 pub fn evaluate_traced(value: &Value, scope: &Scope<'_>) -> Result<Traced, EvalError> {
-    Walk { scope, fragments: None }.value(value)
+    Walk { scope, marked: MarkedScope::new(scope, None), fragments: None }.value(value)
 }
 
 /// The evaluated input of a task.
 #[derive(Debug, Clone, PartialEq)]
 pub struct TaskInput {
     pub value: Json,
-    /// Names of the untrusted parameters.
-    pub untrusted: BTreeSet<String>,
-    /// The authors' templates in these parameters.
+    pub origins: Origins,
+    /// The authors' templates in the untrusted parameters.
     pub fragments: Vec<TemplateFragment>,
 }
 
-/// Like [`evaluate`], for the input of a task.
-pub fn evaluate_input(input: &Value, scope: &Scope<'_>) -> Result<TaskInput, EvalError> {
-    let mut walk = Walk { scope, fragments: scope.tasks.untrusted().map(|_| Vec::new()) };
-    let (value, untrusted) = if let Value::Object(fields) = input {
-        walk.fields(fields).map(|(fields, untrusted)| (Json::from(fields), untrusted))?
+/// Like [`evaluate`], for the input of a task. `item` has the marks of the scope's item.
+pub fn evaluate_input(input: &Value, scope: &Scope<'_>, item: Option<&Marks>) -> Result<TaskInput, EvalError> {
+    let fragments = scope.tasks.untrusted().map(|_| Vec::new());
+    let mut walk = Walk { scope, marked: MarkedScope::new(scope, item), fragments };
+    let (value, origins) = if let Value::Object(fields) = input {
+        walk.fields(fields).map(|(fields, origins)| (Json::from(fields), origins))?
     } else {
-        let Traced { value, is_untrusted } = walk.value(input)?;
-        let fields = is_untrusted.then(|| value.clone().into_fields()).flatten();
-        let names = fields.into_iter().flat_map(JsonMap::into_keys).collect();
-        (value, names)
+        let Traced { value, origin } = walk.value(input)?;
+        let fields = (origin != Origin::default()).then(|| value.clone().into_fields()).flatten();
+        let origins = Origins::of_members(&origin, fields.unwrap_or_default().keys());
+        (value, origins)
     };
     let mut fragments = walk.fragments.unwrap_or_default();
-    fragments.retain(|fragment| fragment.path.first().is_some_and(|name| untrusted.contains(name)));
-    Ok(TaskInput { value, untrusted, fragments })
+    fragments.retain(|fragment| fragment.path.first().is_some_and(|name| origins.untrusted.contains(name)));
+    Ok(TaskInput { value, origins, fragments })
 }
 
 /// Evaluation of all texts in a value.
 struct Walk<'a> {
     scope: &'a Scope<'a>,
+    marked: Option<MarkedScope<'a>>,
     /// The authors' templates in the results so far; `None` if they aren't needed.
     fragments: Option<Vec<TemplateFragment>>,
 }
 
 impl Walk<'_> {
     fn value(&mut self, value: &Value) -> Result<Traced, EvalError> {
-        Ok(match value {
-            Value::String(text) if self.scope.is_steps() => steps::evaluate(text, self.scope)?,
+        let mut origin = Origin::default();
+        let value = match value {
+            Value::String(text) if self.scope.is_steps() => {
+                return steps::evaluate(text, self.scope, self.marked.as_ref());
+            }
             Value::String(text) => {
-                let Traced { value: marked, is_untrusted } = text::evaluate(text, self.scope)?;
+                let Traced { value: marked, origin } = text::evaluate(text, self.scope, self.marked.as_ref())?;
                 if let Some(fragments) = &mut self.fragments {
                     fragments.extend(marked.fragments());
                 }
-                Traced { value: marked.value, is_untrusted }
+                return Ok(Traced { value: marked.value, origin });
             }
             Value::Array(items) => {
-                let (mut values, mut is_untrusted) = (Vec::<Json>::with_capacity(items.len()), false);
+                let mut values = Vec::<Json>::with_capacity(items.len());
                 for (index, item) in items.iter().enumerate() {
                     let item = self.member(&index, item)?;
-                    is_untrusted |= item.is_untrusted;
+                    origin.add_member(&index.to_string(), item.origin);
                     values.push(item.value);
                 }
-                Traced { value: Json::from(values), is_untrusted }
+                Json::from(values)
             }
             Value::Object(fields) => {
-                let (fields, untrusted) = self.fields(fields)?;
-                Traced { value: Json::from(fields), is_untrusted: !untrusted.is_empty() }
+                let mut values = JsonMap::new();
+                for (name, field) in fields {
+                    let (key, field) = self.entry(name, field)?;
+                    origin.is_untrusted |= key.origin.is_untrusted;
+                    origin.marks.extend(key.origin.marks.as_key(&key.value));
+                    origin.add_member(&key.value, field.origin);
+                    values.insert(key.value, field.value);
+                }
+                Json::from(values)
             }
-            other => Traced { value: Json::from(other), is_untrusted: false },
-        })
+            other => Json::from(other),
+        };
+        if !origin.marks.is_empty() {
+            origin.marks = origin.marks.bounded(examined(&value).as_deref());
+        }
+        Ok(Traced { value, origin })
     }
 
     fn member(&mut self, key: &dyn ToString, value: &Value) -> Result<Traced, EvalError> {
@@ -119,41 +140,48 @@ impl Walk<'_> {
         Ok(traced)
     }
 
-    /// Also returns the names of the untrusted fields.
-    fn fields(&mut self, fields: &Object) -> Result<(JsonMap, BTreeSet<String>), EvalError> {
-        let (mut values, mut untrusted) = (JsonMap::new(), BTreeSet::new());
-        for (name, field) in fields {
-            let (name, is_name_untrusted) = match text::language(name) {
-                Some(_) if self.scope.tasks.dialect() == Dialect::Orquesta => {
-                    let Traced { value: name, is_untrusted } = text::evaluate(name, self.scope)?;
-                    (pycompat::to_str(&parse(name.value)?), is_untrusted)
-                }
-                _ => (name.clone(), false),
-            };
-            let field = self.member(&name, field)?;
-            if is_name_untrusted || field.is_untrusted {
-                untrusted.insert(name.clone());
+    /// Evaluates the key and the value of a field.
+    fn entry(&mut self, name: &str, field: &Value) -> Result<(Traced<String>, Traced), EvalError> {
+        let key = match text::language(name) {
+            Some(_) if self.scope.tasks.dialect() == Dialect::Orquesta => {
+                let Traced { value: name, origin } = text::evaluate(name, self.scope, self.marked.as_ref())?;
+                Traced { value: pycompat::to_str(&parse(name.value)?), origin }
             }
-            values.insert(name, field.value);
+            _ => Traced { value: name.to_owned(), origin: Origin::default() },
+        };
+        let field = self.member(&key.value, field)?;
+        Ok((key, field))
+    }
+
+    /// Evaluates the parameters of a task.
+    fn fields(&mut self, fields: &Object) -> Result<(JsonMap, Origins), EvalError> {
+        let mut values = JsonMap::new();
+        let mut origins = Origins::default();
+        for (name, field) in fields {
+            let (key, mut field) = self.entry(name, field)?;
+            field.origin.is_untrusted |= key.origin.is_untrusted;
+            origins.insert(&key.value, field.origin);
+            values.insert(key.value, field.value);
         }
-        Ok((values, untrusted))
+        Ok((values, origins))
     }
 }
 
 /// Evaluates the items of a task's `with`. Returns `None` if the value isn't a list for Orquesta, such as a set or a
 /// mapping's view. Returns the error of the first expression that fails.
 pub fn evaluate_list(value: &Value, scope: &Scope<'_>) -> Result<Option<Traced<Vec<Value>>>, EvalError> {
-    let (Traced { value, is_untrusted }, is_list) = match value {
+    let (Traced { value, mut origin }, is_list) = match value {
         Value::String(text) if !scope.is_steps() => {
-            let Traced { value: marked, is_untrusted } = text::evaluate(text, scope)?;
-            (Traced { value: marked.value, is_untrusted }, marked.is_list)
+            let Traced { value: marked, origin } = text::evaluate(text, scope, MarkedScope::new(scope, None).as_ref())?;
+            (Traced { value: marked.value, origin }, marked.is_list)
         }
         other => (evaluate_traced(other, scope)?, true),
     };
     Ok(match parse(value)? {
-        Value::Array(value) if is_list => Some(Traced { value, is_untrusted }),
+        Value::Array(value) if is_list => Some(Traced { value, origin }),
         Value::String(hosts) if scope.is_steps() && model::host::selector::has_selector(&hosts) => {
-            Some(Traced { value: vec![hosts.into()], is_untrusted })
+            origin.marks = origin.marks.under("0");
+            Some(Traced { value: vec![hosts.into()], origin })
         }
         _ => None,
     })

@@ -1,8 +1,12 @@
 //! Templates of workflows that are lists of steps: plain Jinja with variables, evaluated once.
 
+use model::origin::Origin;
+
+use super::reads::MarkedScope;
 use super::scope::Scope;
 use super::{Traced, template};
 use crate::error::{EvalError, RawEvalError};
+use crate::origin::{Syntax, Template};
 
 /// Functions that read from outside the workflow.
 pub(super) const FUNCTIONS: [&str; 4] = ["config", "st2kv", "outcome", "callback_url"];
@@ -40,16 +44,27 @@ pub fn names(text: &str) -> Result<Names, String> {
 }
 
 /// Every computed value counts as untrusted, so that nothing evaluates it again.
-pub(super) fn evaluate(text: &str, scope: &Scope<'_>) -> Result<Traced, EvalError> {
+pub(super) fn evaluate(text: &str, scope: &Scope<'_>, marked: Option<&MarkedScope<'_>>) -> Result<Traced, EvalError> {
     if !is_template(text) {
-        return Ok(Traced { value: text.into(), is_untrusted: text.contains("<%") });
+        return Ok(Traced {
+            value: text.into(),
+            origin: Origin { is_untrusted: text.contains("<%"), ..Origin::default() },
+        });
     }
     let value = match single_expression(text) {
         Some(expression) => template::inline(expression, scope).map(|evaluated| evaluated.value),
         // Jinja drops the last line break.
         None => template::block(&format!("{text}\n"), scope).map(Into::into),
     };
-    value.map(|value| Traced { value, is_untrusted: true }).map_err(|error| {
+    let trace = |value: model::Json| {
+        let template = || match single_expression(text) {
+            Some(expression) => Template::parse(expression, Syntax::Expression(super::Language::Jinja)),
+            None => Template::parse(text, Syntax::Jinja),
+        };
+        let marks = marked.map(|marked| template().trace(super::examined(&value).as_deref(), marked));
+        Traced { value, origin: Origin { is_untrusted: true, marks: marks.unwrap_or_default() } }
+    };
+    value.map(trace).map_err(|error| {
         let reason = match error {
             RawEvalError::Unresolved(_) => "it has no value".to_owned(),
             other => other.into_text(),

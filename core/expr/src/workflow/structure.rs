@@ -1,7 +1,12 @@
 //! The two forms of expressions that keep an author's text apart from the data that they read: lookups and
 //! concatenations.
 
-use super::untrusted::split_name;
+/// Splits a text after the name that it begins with.
+fn split_name(text: &str) -> (&str, &str) {
+    text.split_at(
+        text.find(|letter: char| !letter.is_alphanumeric() && !matches!(letter, '_' | '$')).unwrap_or(text.len()),
+    )
+}
 
 /// Returns the position of the first of these characters that is outside of strings and brackets.
 fn find_outermost(text: &str, wanted: &[char]) -> Option<usize> {

@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 use fancy_regex::Regex;
 use minijinja::value::ValueKind;
 use minijinja::{Environment, Error, Value as Jinja};
-use model::Json;
+use model::{Json, Object};
 use pycompat::TextCache;
 use serde_json::Value;
 
@@ -70,9 +70,11 @@ impl Template {
         })
     }
 
-    fn evaluate(&self, scope: &Scope<'_>) -> Result<Jinja, RawEvalError> {
-        self.compiled
-            .evaluate(&|name, lookups| functions::function(name, scope, self, lookups), &|lookup| scope.answer(lookup))
+    fn evaluate(&self, scope: &Scope<'_>, locals: &Object) -> Result<Jinja, RawEvalError> {
+        let variable = |name: &str, lookups: &_| {
+            locals.get(name).map(to_jinja).or_else(|| functions::function(name, scope, self, lookups))
+        };
+        self.compiled.evaluate(&variable, &|lookup| scope.answer(lookup))
     }
 
     /// Returns the members of `steps` that it names, if it reads no others.
@@ -99,8 +101,13 @@ impl Template {
 
 /// Evaluates the inside of `{{ }}`.
 pub(super) fn inline(text: &str, scope: &Scope<'_>) -> Result<Evaluated, RawEvalError> {
+    inline_with(text, scope, &Object::new())
+}
+
+/// Like [`inline`], with further variables.
+pub(super) fn inline_with(text: &str, scope: &Scope<'_>, locals: &Object) -> Result<Evaluated, RawEvalError> {
     let template = Template::new(Source::Expression(text))?;
-    let value = template.evaluate(scope)?;
+    let value = template.evaluate(scope, locals)?;
     if value.is_undefined() {
         return Err(RawEvalError::Unresolved(text.to_owned()));
     }
@@ -112,7 +119,7 @@ pub(super) fn inline(text: &str, scope: &Scope<'_>) -> Result<Evaluated, RawEval
 
 /// Renders a text with blocks.
 pub(super) fn block(text: &str, scope: &Scope<'_>) -> Result<String, RawEvalError> {
-    let rendered = Template::new(Source::Template(text))?.evaluate(scope)?;
+    let rendered = Template::new(Source::Template(text))?.evaluate(scope, &Object::new())?;
     Ok(rendered.as_str().unwrap_or_default().to_owned())
 }
 

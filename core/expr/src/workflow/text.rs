@@ -1,19 +1,22 @@
 //! Finds expressions in texts and inserts their values.
 
 use std::borrow::Cow;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
+use std::ops::Range;
 use std::sync::LazyLock;
 
 use fancy_regex::{Captures, Regex};
 use model::Json;
+use model::origin::{Marks, Origin};
 use serde_json::Value;
 
 use super::marked::{Marked, MarkedText};
+use super::reads::{self, MarkedScope};
 use super::scope::Scope;
-use super::untrusted::may_read;
 use super::{Traced, structure, template};
 use crate::error::{EvalError, RawEvalError};
+use crate::origin::{Syntax, Template};
 use crate::yaql;
 
 /// Maximum nesting of evaluations: string results are evaluated again.
@@ -67,12 +70,18 @@ pub(super) fn inline_pieces(text: &str) -> Vec<&str> {
     if text.contains("{{") { pieces(&PATTERNS[1], text) } else { Vec::new() }
 }
 
-pub(super) fn has_block(text: &str) -> bool {
+/// Returns the places of all expressions of a language, including repeated ones.
+pub(crate) fn piece_ranges(text: &str, language: Language) -> Vec<Range<usize>> {
+    let pattern = &PATTERNS[usize::from(language == Language::Jinja)];
+    pattern.find_iter(text).flatten().map(|piece| piece.range()).collect()
+}
+
+pub(crate) fn has_block(text: &str) -> bool {
     text.contains("{%") && PATTERNS[2].is_match(text).unwrap_or(false)
 }
 
 /// Returns the language that evaluates a text: Jinja if it contains both.
-pub(super) fn language(text: &str) -> Option<Language> {
+pub(crate) fn language(text: &str) -> Option<Language> {
     [Language::Jinja, Language::Yaql].into_iter().find(|language| contains(text, *language))
 }
 
@@ -90,7 +99,7 @@ pub fn is_expression(text: &str) -> bool {
 
 /// Returns the inside of an expression. All characters of the delimiters, and then whitespace, are stripped at both
 /// ends.
-pub(super) fn strip(piece: &str, language: Language) -> &str {
+pub(crate) fn strip(piece: &str, language: Language) -> &str {
     let delimiters: &[char] = match language {
         Language::Yaql => &['<', '%', '>'],
         Language::Jinja => &['{', '}'],
@@ -98,24 +107,42 @@ pub(super) fn strip(piece: &str, language: Language) -> &str {
     piece.trim_matches(delimiters).trim()
 }
 
-/// Returns the value of a text.
-pub(super) fn evaluate(text: &str, scope: &Scope<'_>) -> Result<Traced<Marked>, EvalError> {
+/// Returns the value of a text. `marked` is the scope with its marks, if it has any.
+pub(super) fn evaluate(
+    text: &str,
+    scope: &Scope<'_>,
+    marked: Option<&MarkedScope<'_>>,
+) -> Result<Traced<Marked>, EvalError> {
     let Some(language) = language(text) else {
-        return Ok(Traced { value: Marked::new(text.into(), true, false), is_untrusted: false });
+        return Ok(Traced { value: Marked::new(text.into(), true, false), origin: Origin::default() });
     };
-    let evaluation = Evaluation { scope, language, texts: Cell::new(0), is_untrusted: Cell::new(false) };
+    let evaluation = Evaluation {
+        scope,
+        marked,
+        language,
+        texts: Cell::new(0),
+        is_untrusted: Cell::new(false),
+        marks: RefCell::default(),
+    };
     let value = evaluation.text(text, 0)?;
-    Ok(Traced { value, is_untrusted: evaluation.is_untrusted.get() })
+    let mut marks = evaluation.marks.into_inner();
+    if let Some(marked) = marked {
+        marks.extend(Template::parse(text, Syntax::Workflow).trace(super::examined(&value.value).as_deref(), marked));
+    }
+    Ok(Traced { value, origin: Origin { is_untrusted: evaluation.is_untrusted.get(), marks } })
 }
 
 /// Evaluation of one text, and of the results in it that contain expressions of the same language.
 struct Evaluation<'a> {
     scope: &'a Scope<'a>,
+    marked: Option<&'a MarkedScope<'a>>,
     language: Language,
     /// Number of texts evaluated so far.
     texts: Cell<usize>,
     /// Set once an expression has read untrusted data.
     is_untrusted: Cell<bool>,
+    /// The marks of the data that the expressions in results have read.
+    marks: RefCell<Marks>,
 }
 
 impl Evaluation<'_> {
@@ -127,15 +154,42 @@ impl Evaluation<'_> {
         if depth >= MAX_DEPTH || self.texts.get() > MAX_TEXTS {
             return Err(self.failed(text)(RawEvalError::new("RecursionError", "maximum recursion depth exceeded")));
         }
+        if depth > 0 {
+            self.add_marks_of(text);
+        }
         match self.language {
             Language::Yaql => self.yaql(text, depth),
             Language::Jinja => self.jinja(text, depth),
         }
     }
 
-    /// Returns `true` if a source may read untrusted data.
-    fn reads_untrusted(&self, source: &str) -> bool {
-        let reads = self.scope.tasks.untrusted().is_some_and(|data| may_read(data, source, self.language, self.scope));
+    /// Records what the expressions in a computed text read.
+    fn add_marks_of(&self, text: &str) {
+        let Some(marked) = self.marked else { return };
+        let syntax = match self.language {
+            Language::Jinja => Syntax::Workflow,
+            Language::Yaql => Syntax::Expression(Language::Yaql),
+        };
+        let sources = match self.language {
+            Language::Jinja => vec![text],
+            Language::Yaql => yaql_pieces(text).into_iter().map(|piece| strip(piece, Language::Yaql)).collect(),
+        };
+        self.marks
+            .borrow_mut()
+            .extend(sources.into_iter().map(|text| Template::parse(text, syntax).bound(marked)).collect());
+    }
+
+    /// Returns `true` if an expression may read untrusted data.
+    fn reads_untrusted(&self, expression: &str) -> bool {
+        !expression.trim().is_empty() && self.may_read_untrusted(expression, Syntax::Expression(self.language))
+    }
+
+    fn may_read_untrusted(&self, source: &str, syntax: Syntax) -> bool {
+        let data =
+            self.scope.tasks.untrusted().filter(|data| data.has_untrusted_text() || self.scope.tasks.has_cleanup());
+        let reads = data.is_some_and(|data| {
+            Template::parse(source, syntax).reads().any(|read| reads::is_untrusted(data, read, self.scope))
+        });
         self.is_untrusted.set(self.is_untrusted.get() || reads);
         reads
     }
@@ -203,12 +257,13 @@ impl Evaluation<'_> {
         let (mut out, raws) = cut_raw(text);
         let mut withheld = Vec::new();
         if has_block(&out) {
-            if self.reads_untrusted(&out) {
+            if self.may_read_untrusted(&out, Syntax::Jinja) {
                 let rendered = template::block(text, self.scope).map_err(self.failed(text))?;
                 let marked = self.find_raw_sections(&out, &raws, &rendered);
                 return Ok(marked.unwrap_or_else(|| MarkedText::new(rendered, true)).into());
             }
             out = template::block(&out, self.scope).map_err(self.failed(&out))?;
+            self.add_marks_of(&out);
         }
         let whole = out.clone();
         let pieces = inline_pieces(&whole);
@@ -222,7 +277,7 @@ impl Evaluation<'_> {
                 if whole.ends_with('\n') {
                     rendered.push('\n');
                 }
-                if self.reads_untrusted(&whole) {
+                if self.may_read_untrusted(&whole, Syntax::Jinja) {
                     return Ok(MarkedText::new(rendered, true).into());
                 }
                 return self.text(&rendered, depth + 1);
@@ -241,7 +296,8 @@ impl Evaluation<'_> {
         let mut is_untrusted = false;
         if !raws.is_empty() {
             // The values that were inserted are rendered with the raw sections.
-            is_untrusted = crate::is_template(&out) && self.reads_untrusted(&out);
+            is_untrusted = crate::is_template(&out) && self.may_read_untrusted(&out, Syntax::Jinja);
+            self.add_marks_of(&out);
             out = raws.iter().enumerate().fold(out, |text, (index, raw)| text.replace(&mark(index), raw));
             out = template::block(&out, self.scope).map_err(self.failed(&out))?;
         }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 /// Node of a parsed expression.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) enum Expr {
+pub(crate) enum Expr {
     Null,
     Bool(bool),
     Int(i128),
@@ -17,20 +17,20 @@ pub(super) enum Expr {
     Map(Vec<Arg>),
     Call(Arc<str>, Vec<Arg>),
     /// `a[…]`.
-    Index(Box<Expr>, Vec<Arg>),
+    Index(Arc<Expr>, Vec<Arg>),
     /// `a.b` and `a?.b`.
     Dot {
-        left: Box<Expr>,
-        right: Box<Expr>,
+        left: Arc<Expr>,
+        right: Arc<Expr>,
         safe: bool,
     },
-    Unary(&'static str, Box<Expr>),
-    Binary(&'static str, Box<Expr>, Box<Expr>),
+    Unary(&'static str, Arc<Expr>),
+    Binary(&'static str, Arc<Expr>, Arc<Expr>),
 }
 
 /// Argument of a call, or item of a list or mapping.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) enum Arg {
+pub(crate) enum Arg {
     /// Left out, so the parameter has its default.
     Empty,
     Plain(Arc<Expr>),

@@ -40,7 +40,7 @@ use crate::error::RawEvalError;
 use crate::variables::{pack_item, pass_on};
 use crate::workflow::scope::Scope;
 use evaluator::Evaluator;
-use expression::Expr;
+pub(crate) use expression::{Arg, Expr};
 use iterator::{Cursor, materialize};
 pub(crate) use registry::function_names;
 use stored::Stored;
@@ -56,18 +56,21 @@ pub(crate) struct Evaluated {
 
 static CACHE: LazyLock<TextCache<Result<Arc<Expr>, RawEvalError>>> = LazyLock::new(TextCache::default);
 
-fn compile(text: &str) -> Result<Arc<Expr>, RawEvalError> {
+pub(crate) fn compile(text: &str) -> Result<Arc<Expr>, RawEvalError> {
     CACHE.get_or_compile(text, || parser::parse(text).map(Arc::new))
 }
 
 pub(crate) fn evaluate(text: &str, scope: &Scope<'_>, as_text: bool) -> Result<Evaluated, RawEvalError> {
-    let expr = compile(text)?;
+    evaluate_parsed(&*compile(text)?, scope, as_text)
+}
+
+pub(crate) fn evaluate_parsed(expr: &Expr, scope: &Scope<'_>, as_text: bool) -> Result<Evaluated, RawEvalError> {
     budget::check_time()?;
     let evaluator = Evaluator::new(scope);
     let environment = Rc::default();
     // Data that is only passed on needn't be converted there and back, which would take a further copy.
     let whole = |value: Json| Evaluated { is_list: value.is_array(), value, text: String::new() };
-    match evaluator.stored(&expr, &environment).filter(|_| !as_text) {
+    match evaluator.stored(expr, &environment).filter(|_| !as_text) {
         Some(Ok(Stored::Parsed(data))) if !is_deeper(data, MAX_INPUT_DEPTH) => {
             budget::charge(budget::json::footprint(data))?;
             return Ok(whole(data.into()));
@@ -76,7 +79,7 @@ pub(crate) fn evaluate(text: &str, scope: &Scope<'_>, as_text: bool) -> Result<E
         _ => {}
     }
     let computed = Budget::transient(|| {
-        let value = evaluator.evaluate(&expr, &environment)?;
+        let value = evaluator.evaluate(expr, &environment)?;
         let is_list = matches!(&value, YaqlValue::Iterator(_))
             || matches!(&value, YaqlValue::Sequence(sequence) if sequence.kind.is_indexed());
         if is_list && !as_text && evaluator.has_read_large_data.get() {

@@ -101,7 +101,7 @@ impl Parser<'_> {
             self.next += 1;
             extend_chain(&mut chain)?;
             let right = self.expression(after)?;
-            left = Expr::Binary(operator, Box::new(left), Box::new(right));
+            left = Expr::Binary(operator, Arc::new(left), Arc::new(right));
         }
         self.depth -= 1;
         Ok(left)
@@ -112,7 +112,7 @@ impl Parser<'_> {
         if let Some((operator, power)) = prefix {
             self.next += 1;
             let inner = self.expression(power)?;
-            return Ok(Expr::Unary(operator, Box::new(inner)));
+            return Ok(Expr::Unary(operator, Arc::new(inner)));
         }
         let mut left = self.primary()?;
         let mut chain = 0;
@@ -121,9 +121,9 @@ impl Parser<'_> {
             left = if self.at(".") || self.at("?.") {
                 let safe = self.at("?.");
                 self.next += 1;
-                Expr::Dot { left: Box::new(left), right: Box::new(self.primary()?), safe }
+                Expr::Dot { left: Arc::new(left), right: Arc::new(self.primary()?), safe }
             } else if self.take("[") {
-                Expr::Index(Box::new(left), self.arguments("]")?)
+                Expr::Index(Arc::new(left), self.arguments("]")?)
             } else {
                 return Ok(left);
             };

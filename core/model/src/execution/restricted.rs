@@ -1,4 +1,4 @@
-//! The input of restricted callers: those who may only run an action, as its team's operators or through a share or an offer.
+//! The record of restricted callers' input that release 0.5.0 stores. It is written only while such nodes may read it.
 
 use std::collections::BTreeSet;
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::is_default;
+use crate::origin::WorkflowMarks;
 
 /// Parts of an execution that may contain untrusted text, such as that of an event. Such text is never evaluated.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,7 +20,7 @@ pub struct UntrustedText {
     pub in_result: bool,
 }
 
-/// Names of a workflow's data that may contain untrusted text. A name stays listed until the workflow ends.
+/// The origins of a workflow's data. A name that may contain untrusted text stays listed until the workflow ends.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UntrustedData {
@@ -28,11 +29,17 @@ pub struct UntrustedData {
     pub tasks: BTreeSet<String>,
     /// Set if all data are untrusted.
     pub is_all: bool,
+    #[serde(default = "WorkflowMarks::incomplete")]
+    pub marks: WorkflowMarks,
 }
 
 impl UntrustedData {
     pub fn is_empty(&self) -> bool {
-        !self.is_all && self.variables.is_empty() && self.tasks.is_empty()
+        !self.has_untrusted_text() && self.marks.is_empty()
+    }
+
+    pub fn has_untrusted_text(&self) -> bool {
+        self.is_all || !self.variables.is_empty() || !self.tasks.is_empty()
     }
 }
 

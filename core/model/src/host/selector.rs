@@ -5,6 +5,7 @@ use std::fmt;
 use serde_json::Value;
 
 use super::is_name;
+use crate::origin::{Chooser, Form, Marks};
 
 /// Start of the uid of a group.
 pub const GROUP_KIND: &str = "host_group";
@@ -69,10 +70,36 @@ pub fn has_selector(list: &str) -> bool {
     HostItem::split(list).any(|item| !matches!(item, HostItem::Plain(_)))
 }
 
-/// Returns a text as it is, and an array of texts with commas between them.
+/// Returns a text as it is, and an array of texts with commas between them. A null in an array names no host.
 pub fn list_in(value: &Value) -> Option<String> {
-    let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-    Some(items.iter().map(Value::as_str).collect::<Option<Vec<_>>>()?.join(","))
+    let Some(items) = value.as_array() else { return value.as_str().map(str::to_owned) };
+    Some(items.iter().filter(|item| !item.is_null()).map(Value::as_str).collect::<Option<Vec<_>>>()?.join(","))
+}
+
+/// Returns the items of a list, or of an array of lists, of which users have chosen a part. An author who completes a
+/// selector with a permitted value, as in `host:web{{ number }}`, lends the user their own right to the host.
+pub fn chosen_items<'v>(value: &'v Value, marks: &Marks) -> Vec<HostItem<'v>> {
+    match value {
+        Value::String(list) => {
+            let spans = marks.spans(list);
+            let mut next = 0;
+            let is_chosen = |item: &&str| {
+                let start = next;
+                next += item.len() + 1;
+                let kind_end = start + item.find(':').unwrap_or(item.len());
+                spans.iter().any(|span| {
+                    let is_lent = matches!(span.by, Chooser::Limited(_)) && span.form == Form::Permitted;
+                    let end = if is_lent { kind_end } else { start + item.len() };
+                    span.range.start < end && start < span.range.end
+                })
+            };
+            list.split([',', '\n']).filter(is_chosen).flat_map(HostItem::split).collect()
+        }
+        Value::Array(lists) => {
+            lists.iter().enumerate().flat_map(|(at, list)| chosen_items(list, &marks.member(&at.to_string()))).collect()
+        }
+        _ => Vec::new(),
+    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Limits of the tokens that actions and sensors get. By default such a token permits whatever its user may do. A pack
 //! and a rule may ask for less, with a list of `permissions` in their metadata.
 
+use model::origin::{Chooser, MarksByName};
 use model::runner::Program;
 use model::{Action, Execution, Object, Principal, texts};
 use serde::{Deserialize, Serialize};
@@ -53,11 +54,11 @@ impl TokenLimits {
 
     /// Returns the limits of a token for `principal` that is sent to hosts; `None` if they get no token. They get none that
     /// permits nothing there, and nobody else's if a restricted caller may have chosen them.
-    pub fn for_hosts(self, action: &Action, execution: &Execution, principal: Principal<'_>) -> Option<Self> {
-        let is_lent = execution.restricted.as_ref().is_some_and(|input| {
-            input.callers.iter().any(|caller| caller.as_principal() != principal)
-                && input.affected.iter().any(|name| action.control(name).selects_receiver())
-        });
+    pub fn for_hosts(self, action: &Action, marks: &MarksByName, principal: Principal<'_>) -> Option<Self> {
+        let of_receiver = marks.iter().filter(|(name, _)| action.control(name).selects_receiver());
+        let is_lent = of_receiver
+            .flat_map(|(_, marks)| marks.choosers())
+            .any(|(by, _)| matches!(by, Chooser::Restricted(caller) if caller.as_principal() != principal));
         let is_useless = self.permissions.as_ref().is_some_and(|names| names.iter().all(|name| name == OWN_KEYS));
         (!is_lent && !is_useless).then_some(Self { keys_of: None, ..self })
     }

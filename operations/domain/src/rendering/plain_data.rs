@@ -1,7 +1,8 @@
 //! Lists and mappings among parameters that rendering would only copy: no template can read them, and they need no cast.
 
-use expr::params::{GivenParameters, Schemas, needs_context};
+use expr::params::{GivenParameters, Schemas, needs_context, permitted};
 use model::Object;
+use model::origin::MarksByName;
 use serde_json::Value;
 
 /// Returns the names of such parameters. All of them belong to the action, not to its runner.
@@ -26,4 +27,20 @@ pub(crate) fn take(names: Vec<String>, parameters: &mut Object) -> Object {
         Some((name, value))
     };
     names.into_iter().filter_map(take).collect()
+}
+
+/// Puts them back among the rendered parameters, with their `given` marks.
+pub(crate) fn restore(
+    plain: Object,
+    schemas: Schemas<'_>,
+    given: &MarksByName,
+    values: &mut Object,
+    marks: &mut MarksByName,
+) {
+    for (name, value) in plain {
+        if let Some(own) = given.get(&name) {
+            permitted(own.clone(), &name, &value, schemas).add_to(marks, &name);
+        }
+        values.insert(name, value);
+    }
 }

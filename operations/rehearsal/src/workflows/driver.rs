@@ -12,6 +12,7 @@ use api::test_files::WorkflowTest;
 use budget::json::footprint;
 use domain::executions::wait::{approval, inquiry};
 use domain::services::catalog::Plan;
+use model::execution::UntrustedData;
 use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::{Id, Json, Object, Status, Timestamp};
 use serde_json::{Value, json};
@@ -74,7 +75,8 @@ pub(super) fn run(
     let inputs = parameters::inputs(pack, workflow, test, &context, keys)?;
     let user = context["st2"]["user"].as_str().unwrap_or_default().to_owned();
     let is_untrusted = test.untrusted == Some(true);
-    let untrusted = inputs.keys().chain(context.keys()).filter(|_| is_untrusted).cloned().collect();
+    let variables = inputs.keys().chain(context.keys()).filter(|_| is_untrusted).cloned().collect();
+    let untrusted = UntrustedData { variables, ..UntrustedData::default() };
     let mut conductor = Conductor::create(workflow.program.clone(), identity, context, &inputs, untrusted, env);
     if !conductor.status().is_completed() {
         conductor.request_status(Status::Running.into()).map_err(|error| error.to_string())?;
@@ -172,7 +174,7 @@ impl Driver<'_> {
     }
 
     fn call(&mut self, task: &Arc<str>, route: u32, request: ActionRequest) -> Result<()> {
-        let ActionRequest { action, input, untrusted, item, pool, .. } = request;
+        let ActionRequest { action, input, origins, item, pool, .. } = request;
         let mut input = input.bounded_value().map_err(|limit| limit.to_string())?.into_owned();
         let plan = action.as_str().and_then(|action| self.pack.actions.get(action)).map(Arc::as_ref);
         let checked = domain::executions::pools::check_setting(pool.as_deref()).map_err(|error| error.to_string());
@@ -188,7 +190,7 @@ impl Driver<'_> {
         };
         let is_for_signal = wait.as_ref().is_some_and(|wait| wait.is_for_signal);
         let is_from_outside = plan.is_some_and(|plan| is_inquiry(plan) || plan.action.reference == PLAYBOOK_ACTION);
-        if self.has_untrusted_results || !untrusted.is_empty() || is_from_outside || is_for_signal {
+        if self.has_untrusted_results || !origins.untrusted.is_empty() || is_from_outside || is_for_signal {
             conductor.distrust_task(task);
         }
         let seq = conductor.find_task(task, route).map_or(0, |(seq, _)| seq);

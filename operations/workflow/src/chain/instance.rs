@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use expr::{KeySource, PackKeys, ViewedSecrets};
+use model::origin::{MarksByName, Origin, WorkflowMarks};
 use model::{Id, Json, JsonMap, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -47,6 +48,9 @@ pub struct Begin {
     /// Variables of templates that may contain untrusted text at the start.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub untrusted: BTreeSet<String>,
+    /// The marks of these variables.
+    #[serde(default, skip_serializing_if = "WorkflowMarks::is_empty")]
+    pub marks: WorkflowMarks,
 }
 
 impl Begin {
@@ -104,6 +108,8 @@ pub struct Variables {
     /// Variables of templates that may contain untrusted text. A name stays listed for the life of the chain.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub untrusted: BTreeSet<String>,
+    #[serde(default = "WorkflowMarks::incomplete")]
+    pub marks: WorkflowMarks,
 }
 
 #[derive(Debug, Clone)]
@@ -117,6 +123,12 @@ pub struct Chain {
     pub effects: Effects,
     /// Number of entries that are stored already.
     pub(crate) written: usize,
+}
+
+struct RenderedNode {
+    parameters: Object,
+    marks: MarksByName,
+    pool: Option<Box<str>>,
 }
 
 impl Chain {
@@ -140,8 +152,11 @@ impl Chain {
             &chain.begin.untrusted | &readers(&chain.begin.definition.vars, &chain.begin.untrusted);
         let mut scope = chain.begin.parameters.clone();
         scope.insert("__context".to_owned(), Value::Object(chain.begin.context.clone()));
+        chain.variables.marks = chain.begin.marks.clone();
         match chain.begin.render_all(&chain.begin.definition.vars, &scope, env.keys, "variable \"{}\"") {
             Ok(vars) => {
+                let marks = chain.variables.trace(&chain.begin.definition.vars, &vars, &scope, env.keys);
+                chain.variables.replace_marks(&vars, marks);
                 chain.variables.vars = vars;
                 let first = chain.begin.definition.first().map(str::to_owned);
                 chain.go_to(first, env);
@@ -282,7 +297,7 @@ impl Chain {
             return self.fail_with(Error::new(&message, &format!("Unable to find node with name \"{name}\".")));
         };
         match self.render_node(&node, env.keys) {
-            Ok((parameters, pool)) => self.launch(&node, parameters, pool, env),
+            Ok(rendered) => self.launch(&node, rendered, env),
             Err(cause) => {
                 let message = format!("Failed to run task \"{name}\". Parameter rendering failed.");
                 let error = Error::new(&message, &cause);
@@ -292,7 +307,7 @@ impl Chain {
         }
     }
 
-    fn launch(&mut self, node: &Node, parameters: Object, pool: Option<Box<str>>, env: Env<'_>) {
+    fn launch(&mut self, node: &Node, RenderedNode { parameters, marks, pool }: RenderedNode, env: Env<'_>) {
         let number = self.effects.launches;
         self.effects.launches += 1;
         let id = self.identity().derive("chain-execution", &[number]);
@@ -322,6 +337,7 @@ impl Chain {
             action: node.action.clone(),
             input: parameters.into(),
             untrusted,
+            marks: Some(marks),
             fragments: Vec::new(),
             empty_literals: ChildExecutionRequest::empty_literals_of(Some(node.parameters())),
             delay: None,
@@ -340,8 +356,7 @@ impl Chain {
         self.variables.untrusted.extend([node, "__results".to_owned()]);
     }
 
-    /// Returns the parameters and the pool of a node.
-    fn render_node(&self, node: &Node, keys: &dyn KeySource) -> Result<(Object, Option<Box<str>>), String> {
+    fn render_node(&self, node: &Node, keys: &dyn KeySource) -> Result<RenderedNode, String> {
         let mut scope = self.scope();
         scope.insert("action_context".to_owned(), json!({"parent": self.begin.parent}).into());
         scope.insert("config_context".to_owned(), self.begin.config.clone().into());
@@ -349,15 +364,19 @@ impl Chain {
         let parameters = self.begin.render_all(node.parameters(), &scope, keys, &format!("action parameter {what}"))?;
         let pool: Object = node.pool.iter().map(|pool| ("pool".to_owned(), pool.as_str().into())).collect();
         let pool = self.begin.render_all(&pool, &scope, keys, &what)?;
-        Ok((parameters, pool.get("pool").map(|name| source(name).into())))
+        let marks = self.variables.trace(node.parameters(), &parameters, &scope, keys);
+        Ok(RenderedNode { parameters, marks, pool: pool.get("pool").map(|name| source(name).into()) })
     }
 
     /// Sets the published variables after a node, even if it failed.
     fn publish(&mut self, name: &str, env: Env<'_>) {
         let Some(node) = self.begin.definition.node(name).filter(|node| !node.publish.is_empty()) else { return };
         let what = format!("publish parameter \"{{}}\" in task \"{name}\"");
-        match self.begin.render_all(&node.publish, &self.scope(), env.keys, &what) {
+        let scope = self.scope();
+        match self.begin.render_all(&node.publish, &scope, env.keys, &what) {
             Ok(published) => {
+                let marks = self.variables.trace(&node.publish, &published, &scope, env.keys);
+                self.variables.replace_marks(&published, marks);
                 let untrusted = readers(&node.publish, &self.variables.untrusted);
                 self.variables.untrusted.extend(untrusted);
                 self.variables.vars.extend(published.clone());
@@ -421,10 +440,11 @@ impl WorkflowInstance for Chain {
         self.begin.user_context()
     }
 
-    fn has_untrusted_result(&self) -> bool {
+    fn result_origin(&self) -> Origin {
         let Variables { untrusted, error, .. } = &self.variables;
         // Errors quote values.
-        *untrusted != self.begin.untrusted || error.is_some() && !untrusted.is_empty()
+        let is_untrusted = *untrusted != self.begin.untrusted || error.is_some() && !untrusted.is_empty();
+        Origin { is_untrusted, marks: self.variables.marks_of_result() }
     }
 
     fn effects(&mut self) -> &mut Effects {
@@ -456,6 +476,11 @@ impl WorkflowInstance for Chain {
             MessageBody::UntrustedResult => {
                 if let Some(current) = self.current.as_ref().filter(|current| current.execution == source) {
                     self.distrust_result(current.node.clone());
+                }
+            }
+            MessageBody::ResultMarks { marks } => {
+                if let Some(current) = self.current.as_ref().filter(|current| current.execution == source) {
+                    self.variables.marks.add_result(&current.node, marks);
                 }
             }
             MessageBody::CanceledByPolicy { .. } | MessageBody::UnconfirmedHosts { .. } | MessageBody::CleanupWaits => {

@@ -9,6 +9,7 @@
 
 mod definition;
 mod instance;
+mod marks;
 mod render;
 mod result;
 #[cfg(test)]

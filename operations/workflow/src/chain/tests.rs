@@ -88,6 +88,7 @@ fn begin(definition: Value, parameters: Value) -> Begin {
         skip_notify: vec!["b".to_owned()],
         notify: Some(json!({"on-complete": {"routes": ["r"]}})),
         untrusted: [].into(),
+        marks: Default::default(),
         has_secrets: false,
     }
 }

@@ -101,7 +101,7 @@ mod tests {
 
     fn instance(id: Id) -> Box<dyn WorkflowInstance> {
         let begin = Begin {
-            untrusted: [].into(),
+            untrusted: Default::default(),
             has_limited_authors: false,
             requires_keys: false,
             id,

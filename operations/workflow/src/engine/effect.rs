@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::execution::TemplateFragment;
+use model::origin::{Marks, MarksByName};
 use model::{Id, Json, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -28,8 +29,17 @@ pub enum Effect {
 
 impl Effect {
     /// Reports a status of a workflow to its execution.
-    pub const fn report(execution: Id, status: Status, result: Option<Json>, at: Timestamp, first: bool) -> Self {
-        Self::Report(StatusReport { execution, status, result, at, first, revision: 0, is_untrusted: false })
+    pub fn report(execution: Id, status: Status, result: Option<Json>, at: Timestamp, first: bool) -> Self {
+        Self::Report(StatusReport {
+            execution,
+            status,
+            result,
+            at,
+            first,
+            revision: 0,
+            is_untrusted: false,
+            marks: Marks::default(),
+        })
     }
 }
 
@@ -161,6 +171,9 @@ pub struct ChildExecutionRequest {
     /// Parameters in `input` that may contain untrusted text.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub untrusted: BTreeSet<String>,
+    /// The marks of the parameters in `input`. Releases before 0.6.0 store none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub marks: Option<MarksByName>,
     /// The authors' templates in the untrusted parameters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fragments: Vec<TemplateFragment>,
@@ -218,6 +231,9 @@ pub struct StatusReport {
     /// Set if the result may contain untrusted text.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_untrusted: bool,
+    /// The marks of the result.
+    #[serde(default, skip_serializing_if = "Marks::is_empty")]
+    pub marks: Marks,
     pub at: Timestamp,
     /// Set in the first report to this execution. The workflow has not received control requests from before it.
     pub first: bool,

@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 
+use model::origin::Origin;
 use model::resource::Object;
 use model::{Id, Timestamp};
 use workflow_state::{Reader, WorkflowChanges, WorkflowRow, WorkflowRowUpdate};
@@ -44,8 +45,8 @@ pub trait WorkflowInstance: Debug + Send + Sync {
     /// Returns the context that names the user for whom datastore keys are fetched.
     fn context(&self) -> Object;
 
-    /// Returns `true` if the result of the completed workflow may contain untrusted text.
-    fn has_untrusted_result(&self) -> bool;
+    /// Returns the origin of the completed workflow's result.
+    fn result_origin(&self) -> Origin;
 
     fn effects(&mut self) -> &mut Effects;
 
@@ -80,8 +81,12 @@ pub fn changes(instance: &mut dyn WorkflowInstance, rev: u64, now: Timestamp) ->
     rows.head.body = instance.write(&mut rows, rev)?;
     let mut effects = instance.effects().take();
     for effect in &mut effects {
-        if let Effect::Report(report) = effect {
-            report.is_untrusted = report.result.is_some() && instance.has_untrusted_result();
+        if let Effect::Report(report) = effect
+            && report.result.is_some()
+        {
+            let origin = instance.result_origin();
+            report.is_untrusted = origin.is_untrusted;
+            report.marks = origin.marks.bounded(None);
         }
     }
     rows.effects(effects, instance.identity(), rev)?;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::origin::Marks;
 use model::resource::Object;
 use model::{Id, Json, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -65,6 +66,10 @@ pub enum MessageBody {
     },
     /// The result of an execution may contain untrusted text. Engines of earlier releases drop this message.
     UntrustedResult,
+    /// Users have chosen parts of the result of an execution. Engines of earlier releases drop this message.
+    ResultMarks {
+        marks: Marks,
+    },
     /// An execution won't start until the workflow is resumed. Engines of earlier releases drop this message.
     Held,
     /// The cleanup waits for an approval. Engines of earlier releases drop this message.
@@ -151,6 +156,11 @@ pub fn refused(execution: Id, reason: &str, known: bool, at: Timestamp) -> Messa
 /// Reports that the result of an execution may contain untrusted text. It must be delivered before the result.
 pub fn untrusted_result(execution: Id, attempt: u32, at: Timestamp) -> Message {
     message(execution, attempt, "untrusted-result", &MessageBody::UntrustedResult, at)
+}
+
+/// Reports the marks of an execution's result. It must be delivered before the result.
+pub fn result_marks(execution: Id, attempt: u32, marks: Marks, at: Timestamp) -> Message {
+    message(execution, attempt, "result-marks", &MessageBody::ResultMarks { marks }, at)
 }
 
 /// Reports that a policy has canceled an execution below a child workflow. It must be delivered before the child's status.

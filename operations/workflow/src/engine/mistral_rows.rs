@@ -12,6 +12,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use model::origin::WorkflowMarks;
 use serde::{Deserialize, Serialize};
 use workflow_state::{Reader, Task, WorkflowChanges, WorkflowRow};
 
@@ -31,6 +32,8 @@ struct HeadBody {
     reported: Status,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_untrusted: bool,
+    #[serde(default = "WorkflowMarks::incomplete")]
+    marks: WorkflowMarks,
 }
 
 /// Adds the rows that have changed, and returns the body of the head.
@@ -77,6 +80,7 @@ pub fn write(instance: &mut Instance, rows: &mut WorkflowChanges) -> Result<Stri
         uuids: instance.uuids.load(Ordering::Relaxed),
         reported: instance.effects.reported,
         is_untrusted: instance.untrusted.is_all,
+        marks: instance.untrusted.marks.clone(),
     })
 }
 
@@ -89,6 +93,7 @@ pub async fn load(loader: &Loader<'_>, head: &WorkflowRow) -> Result<Instance> {
     instance.is_held = body.is_held;
     instance.effects.launches = body.launches;
     instance.untrusted.is_all |= body.is_untrusted;
+    instance.untrusted.marks = body.marks;
     instance.timers = body.timers;
     instance.uuids = AtomicU64::new(body.uuids);
     instance.effects.reported = body.reported;

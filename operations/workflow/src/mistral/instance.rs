@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use expr::workflow::UntrustedData;
+use model::origin::Origin;
 use model::{Id, Json, JsonMap, Object, Timestamp};
 use serde_json::json;
 use workflow_state::WorkflowChanges;
@@ -84,7 +85,11 @@ impl Instance {
             is_held: false,
             timers: 0,
             uuids: AtomicU64::new(0),
-            untrusted: UntrustedData { is_all: begin.is_untrusted, ..UntrustedData::default() },
+            untrusted: UntrustedData {
+                is_all: begin.is_untrusted,
+                marks: begin.marks.clone(),
+                ..UntrustedData::default()
+            },
             effects: Effects::new(begin.execution),
             unstored: Unstored { begin: true, ..Unstored::default() },
             workbook: Arc::new(Workbook::read(&begin.document)),
@@ -357,8 +362,8 @@ impl WorkflowInstance for Instance {
         self.begin.context.clone()
     }
 
-    fn has_untrusted_result(&self) -> bool {
-        self.untrusted.is_all
+    fn result_origin(&self) -> Origin {
+        Origin { is_untrusted: self.untrusted.is_all, marks: self.marks_of_result() }
     }
 
     fn effects(&mut self) -> &mut Effects {
@@ -394,6 +399,7 @@ impl WorkflowInstance for Instance {
             }
             MessageBody::Rerun { execution, rerun } => self.take_rerun(execution, rerun, env),
             MessageBody::UntrustedResult => self.untrusted.is_all = true,
+            MessageBody::ResultMarks { marks } => self.take_marks(source, marks),
             MessageBody::Timer { task, number } => self.take_timer(task, number, env),
         }
         if self.effects.reported == Status::Paused && self.index.open.len() != open_tasks {
@@ -413,6 +419,7 @@ impl WorkflowInstance for Instance {
             MessageBody::Control { .. }
             | MessageBody::Timer { .. }
             | MessageBody::UntrustedResult
+            | MessageBody::ResultMarks { .. }
             | MessageBody::UnconfirmedHosts { .. }
             | MessageBody::CanceledByPolicy { .. }
             | MessageBody::CleanupWaits

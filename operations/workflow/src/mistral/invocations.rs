@@ -59,7 +59,7 @@ impl Instance {
     }
 
     /// Returns the inputs and variables, or a message about inputs that are missing or unknown.
-    fn initial_context(&self, invocation: u32, plan: &Plan, mut inputs: Object, env: Env<'_>) -> Result<Object> {
+    fn initial_context(&mut self, invocation: u32, plan: &Plan, mut inputs: Object, env: Env<'_>) -> Result<Object> {
         let mut ctx = Object::new();
         let mut missing = Vec::new();
         for (name, default) in &plan.workflow.inputs {
@@ -75,10 +75,11 @@ impl Instance {
             let (missing, unexpected) = (missing.join(", "), unexpected.join(", "));
             return Err(format!("Invalid input [missing=[{missing}], unexpected=[{unexpected}]]"));
         }
-        let scope = self.scope_of_workflow(invocation);
         let mut vars = Object::new();
         for (name, value) in &plan.workflow.vars {
-            vars.insert(name.clone(), scope.evaluate(value, &ctx, None, env)?);
+            let (value, marks) = self.scope_of_workflow(invocation).evaluate_marked(value, &ctx, env)?;
+            self.untrusted.marks.assign(name, value.as_str(), marks);
+            vars.insert(name.clone(), value);
         }
         merge(&mut ctx, &vars);
         Ok(ctx)
@@ -117,6 +118,7 @@ impl Instance {
             return;
         }
         let (status, info, output) = self.output(invocation, status, info, env);
+        self.mark_output(invocation, status, env);
         self.unstored.invocations.insert(invocation);
         let ended = &mut self.invocations[invocation as usize];
         (ended.status, ended.info, ended.output) = (status, info.clone(), output.clone());
@@ -153,7 +155,7 @@ impl Instance {
         let evaluate = |output: &Object| -> Result<JsonMap> {
             let output =
                 self.scope_of_workflow(invocation).evaluate_shared(&Value::Object(output.clone()), &ctx, env)?;
-            Ok(output.into_fields().unwrap_or_default())
+            Ok(output.value.into_fields().unwrap_or_default())
         };
         let failure = |info: &str| JsonMap::from([("result".to_owned(), Json::from(info))]);
         match status {

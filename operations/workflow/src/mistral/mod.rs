@@ -15,6 +15,7 @@ mod inspect;
 mod instance;
 mod invocations;
 mod joins;
+mod marks;
 mod outcomes;
 mod pack_calls;
 mod plan;

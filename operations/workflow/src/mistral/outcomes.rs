@@ -1,5 +1,6 @@
 //! Outcomes of tasks: the policies after a run, published variables, and what follows.
 
+use expr::workflow::Traced;
 use model::{Json, JsonMap, Object};
 use serde_json::Value;
 
@@ -128,14 +129,21 @@ impl Instance {
         let has_succeeded = status == Status::Succeeded;
         let publish = if has_succeeded { &definition.publish } else { &definition.publish_on_error };
         let ctx = self.variables(route, ctx_in);
-        let evaluate = |values: &Object| -> Result<Object> {
-            values.iter().map(|(name, value)| Ok((name.clone(), self.evaluate(value, &ctx, seq, env)?))).collect()
-        };
+        let scope = self.scope_of_task(seq);
         let mut published = JsonMap::new();
+        let mut globals = Object::new();
+        let mut marks = self.untrusted.marks.clone();
         for (name, value) in &publish.branch {
-            published.insert(name.clone(), self.scope_of_task(seq).evaluate_shared(value, &*ctx, env)?);
+            let Traced { value, origin } = scope.evaluate_shared(value, &*ctx, env)?;
+            marks.assign(name, value.as_parsed().and_then(|value| value.as_str()), origin.marks);
+            published.insert(name.clone(), value);
         }
-        let globals = evaluate(&publish.global)?;
+        for (name, value) in &publish.global {
+            let (value, own) = scope.evaluate_marked(value, &*ctx, env)?;
+            marks.assign(name, value.as_str(), own);
+            globals.insert(name.clone(), value);
+        }
+        self.untrusted.marks = marks;
         if !globals.is_empty() {
             merge(&mut self.invocations[route as usize].globals, &globals);
             self.unstored.invocations.insert(route);

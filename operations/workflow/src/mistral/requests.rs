@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use expr::workflow::{TemplateFragment, UntrustedData, each_text};
+use model::origin::{MarksByName, Origin, Origins, WorkflowMarks};
 use model::{Json, Object};
 use serde_json::{Value, json};
 
@@ -34,8 +35,7 @@ pub(super) enum Request {
 pub(super) struct ActionCall {
     pub action: String,
     pub input: Object,
-    /// Parameters in `input` that may contain untrusted text.
-    pub untrusted: BTreeSet<String>,
+    pub origins: Origins,
     pub fragments: Vec<TemplateFragment>,
     pub empty_literals: BTreeSet<String>,
     /// Names of the ad-hoc and standard actions that it stands for, outermost first.
@@ -47,7 +47,8 @@ pub(super) struct ActionCall {
 }
 
 impl Instance {
-    pub(super) fn request(&self, seq: u32, task: &Task, ctx: &Context, env: Env<'_>) -> Result<Request> {
+    /// Also returns the marks of the task's input.
+    pub(super) fn request(&self, seq: u32, task: &Task, ctx: &Context, env: Env<'_>) -> Result<(Request, MarksByName)> {
         let (Call::Action(name) | Call::Workflow(name)) = &task.call;
         let name = match self.evaluate(&json!(name), ctx, seq, env)? {
             Value::String(name) => name,
@@ -55,9 +56,10 @@ impl Instance {
         };
         let scope = self.scope_of_task(seq);
         let mut fragments = Vec::new();
-        let (mut input, untrusted) = match &task.input {
+        let (mut input, origins) = match &task.input {
             Value::Object(fields) => {
-                let (mut input, mut untrusted) = (Object::new(), BTreeSet::new());
+                let mut input = Object::new();
+                let mut origins = Origins::default();
                 for (parameter, value) in fields {
                     if is_for_action(parameter, value, &name)? {
                         input.insert(parameter.clone(), value.clone());
@@ -65,26 +67,28 @@ impl Instance {
                     }
                     let evaluated = scope.evaluate_input(&json!({ parameter: value }), ctx, env)?;
                     input.extend(mapping(evaluated.value)?);
-                    untrusted.extend(evaluated.untrusted);
+                    origins.extend(evaluated.origins);
                     fragments.extend(evaluated.fragments);
                 }
-                (input, untrusted)
+                (input, origins)
             }
             other => {
                 let evaluated = scope.evaluate_input(other, ctx, env)?;
-                (mapping(evaluated.value)?, evaluated.untrusted)
+                (mapping(evaluated.value)?, evaluated.origins)
             }
         };
         if let (Call::Workflow(_), Some((name, workflow))) = (&task.call, self.workbook.find(&name)) {
             let target = if workflow.is_reverse { input.remove("task_name") } else { None };
             let target = target.and_then(|target| target.as_str().map(str::to_owned));
-            return Ok(Request::Workflow { name: name.clone(), target, inputs: input });
+            return Ok((Request::Workflow { name: name.clone(), target, inputs: input }, origins.marks));
         }
-        Ok(match self.action_request(name.clone(), &task.input, input, untrusted, seq, env)? {
+        let marks = origins.marks.clone();
+        let request = match self.action_request(name.clone(), &task.input, input, origins, seq, env)? {
             // An action that stands for another one rearranges its input.
             Request::Action(call) if call.action == name => Request::Action(ActionCall { fragments, ..call }),
             other => other,
-        })
+        };
+        Ok((request, marks))
     }
 
     /// Replaces ad-hoc actions by their base, and standard actions by what does the same here.
@@ -93,7 +97,7 @@ impl Instance {
         mut name: String,
         mut written: &'a Value,
         mut input: Object,
-        mut untrusted: BTreeSet<String>,
+        mut origins: Origins,
         seq: u32,
         env: Env<'_>,
     ) -> Result<Request> {
@@ -112,11 +116,14 @@ impl Instance {
             if let Some(unknown) = input.keys().next() {
                 return Err(format!("The action \"{name}\" has the unexpected input \"{unknown}\"."));
             }
-            let in_given = UntrustedData { variables: untrusted, ..UntrustedData::default() };
+            let mut marks = WorkflowMarks::default();
+            origins.marks.into_iter().for_each(|(name, own)| marks.assign(&name, None, own));
+            let in_given = UntrustedData { variables: origins.untrusted, marks, ..UntrustedData::default() };
             let mut scope = self.scope_of_task(seq);
             scope.untrusted = &in_given;
             let evaluated = scope.evaluate_input(&action.base_input, &given, env)?;
-            (input, untrusted) = (mapping(evaluated.value)?, evaluated.untrusted);
+            input = mapping(evaluated.value)?;
+            origins = evaluated.origins;
             written = &action.base_input;
             ad_hoc.push(std::mem::replace(&mut name, action.base.clone()));
         }
@@ -126,13 +133,14 @@ impl Instance {
             };
             (name, input) = (reference, mapping(input.remove("parameters").unwrap_or_default().into())?);
             written = &written["parameters"];
-            untrusted = input.keys().filter(|_| untrusted.contains("parameters")).cloned().collect();
+            origins = Origins::of_members(&origins.get("parameters"), input.keys());
         }
         if !name.starts_with("std.") {
             let empty_literals = ChildExecutionRequest::empty_literals_of(written.as_object());
-            let call = ActionCall { action: name, input, untrusted, empty_literals, ad_hoc, ..ActionCall::default() };
+            let call = ActionCall { action: name, input, origins, empty_literals, ad_hoc, ..ActionCall::default() };
             return Ok(Request::Action(call));
         }
+        let given = if origins.marks.is_empty() { Value::Null } else { input.clone().into() };
         Ok(match StandardAction::new(&name, input)? {
             StandardAction::Result(status, result) => {
                 let (status, result) = self.convert_result(&ad_hoc, seq, status, result.into(), env);
@@ -141,7 +149,6 @@ impl Instance {
             StandardAction::Delayed(output, delay) => Request::Action(ActionCall {
                 action: "core.noop".to_owned(),
                 input: Object::new(),
-                untrusted: BTreeSet::new(),
                 ad_hoc,
                 delay: Some(delay),
                 output: vec![output],
@@ -149,12 +156,11 @@ impl Instance {
             }),
             StandardAction::Run(action, input) => {
                 ad_hoc.push(name);
-                // Its parameters are composed of several of the standard action's.
-                let untrusted = input.keys().filter(|_| !untrusted.is_empty()).cloned().collect();
+                let origins = rearranged(&origins, &given, &input);
                 Request::Action(ActionCall {
                     action: action.to_owned(),
                     input,
-                    untrusted,
+                    origins,
                     ad_hoc,
                     ..ActionCall::default()
                 })
@@ -192,6 +198,18 @@ impl Instance {
         }
         (status, Context::compact(result.into()))
     }
+}
+
+/// Returns the origins of the parameters that replace the `given` ones of a standard action. Some are composed of several.
+fn rearranged(origins: &Origins, given: &Value, input: &Object) -> Origins {
+    let all = origins.clone().into_mapping();
+    let mut rearranged = Origins::default();
+    for (name, value) in input {
+        let same = given.as_object().into_iter().flatten().find(|(_, given)| *given == value);
+        let marks = same.map_or_else(|| all.marks.computed(Some(given)), |(name, _)| origins.get(name).marks);
+        rearranged.insert(name, Origin { is_untrusted: all.is_untrusted, marks });
+    }
+    rearranged
 }
 
 fn mapping(input: Json) -> Result<Object> {

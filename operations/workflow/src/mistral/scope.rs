@@ -1,9 +1,11 @@
 //! Evaluation of expressions, and the data of the workflow that they read with functions.
 
 use expr::workflow::{
-    CurrentTask, Dialect, Scope, TaskInput, Tasks, UntrustedData, Variables, evaluate, evaluate_input, evaluate_traced,
+    CurrentTask, Dialect, EvalError, Scope, TaskInput, Tasks, Traced, UntrustedData, Variables, evaluate,
+    evaluate_input, evaluate_traced,
 };
 use model::Json;
+use model::origin::Marks;
 use serde_json::Value;
 
 use super::{Instance, Result};
@@ -45,15 +47,21 @@ impl ExpressionScope<'_> {
         evaluate(value, &self.scope(ctx, item, env)).map_err(|error| error.to_string())
     }
 
-    /// Like [`Self::evaluate`], for a value that is kept. Large data that is only passed on stays unparsed.
-    pub fn evaluate_shared(self, value: &Value, ctx: &dyn Variables, env: Env<'_>) -> Result<Json> {
+    /// Like [`Self::evaluate`], for a value that is kept with its origin. Large data that is only passed on stays unparsed.
+    pub fn evaluate_shared(self, value: &Value, ctx: &dyn Variables, env: Env<'_>) -> Result<Traced> {
         let traced = evaluate_traced(value, &self.scope(ctx, None, env)).map_err(|error| error.to_string())?;
-        Ok(Context::compact(traced.value))
+        Ok(Traced { value: Context::compact(traced.value), ..traced })
+    }
+
+    /// Like [`Self::evaluate`], but also returns the marks of the value.
+    pub fn evaluate_marked(self, value: &Value, ctx: &dyn Variables, env: Env<'_>) -> Result<(Value, Marks)> {
+        let traced = evaluate_traced(value, &self.scope(ctx, None, env)).map_err(|error| error.to_string())?;
+        Ok((traced.value.charged_value().map_err(|limit| EvalError::from(limit).to_string())?, traced.origin.marks))
     }
 
     /// Evaluates the input of an action.
     pub fn evaluate_input(self, input: &Value, ctx: &dyn Variables, env: Env<'_>) -> Result<TaskInput> {
-        evaluate_input(input, &self.scope(ctx, None, env)).map_err(|error| error.to_string())
+        evaluate_input(input, &self.scope(ctx, None, env), None).map_err(|error| error.to_string())
     }
 
     fn scope<'s>(&'s self, ctx: &'s dyn Variables, item: Option<&'s Value>, env: Env<'s>) -> Scope<'s> {
@@ -76,7 +84,7 @@ impl Tasks for ExpressionScope<'_> {
     }
 
     fn untrusted(&self) -> Option<&UntrustedData> {
-        self.instance.untrusted.is_all.then_some(self.untrusted)
+        (!self.instance.untrusted.is_empty()).then_some(self.untrusted)
     }
 
     fn mistral_function(&self, name: &str, arguments: &[Value]) -> Result<Value> {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use model::origin::WorkflowMarks;
 use model::{Id, Json, JsonMap, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -31,6 +32,8 @@ pub struct Begin {
     /// Set if the inputs or the context may contain untrusted text.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_untrusted: bool,
+    #[serde(default, skip_serializing_if = "WorkflowMarks::is_empty")]
+    pub marks: WorkflowMarks,
 }
 
 /// One run of a workflow definition: the main one, or one that a task has started.

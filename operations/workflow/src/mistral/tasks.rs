@@ -1,5 +1,6 @@
 //! Runs of tasks: the policies before the start, the action or workflow that a task runs, and its items.
 
+use model::origin::{Marks, MarksByName};
 use model::{Object, Timestamp};
 use serde_json::{Value, json};
 
@@ -78,17 +79,35 @@ impl Instance {
 
     /// Runs the action or workflow of a task, or of one of its items.
     pub(super) fn call(&mut self, caller: Caller, definition: &Task, ctx: &Context, env: Env<'_>) {
-        match self.request(caller.task, definition, ctx, env) {
-            Ok(Request::Action(action)) => self.launch(caller, action, env),
-            Ok(Request::Workflow { name, target, inputs }) => self.invoke(&name, target, inputs, Some(caller), env),
-            Ok(Request::Result(status, result)) => self.take_result(caller, status, result, None, env),
-            Ok(Request::Nothing) => {}
-            Err(info) => self.fail_task(caller.task, info, env),
+        let (request, marks) = match self.request(caller.task, definition, ctx, env) {
+            Ok(request) => request,
+            Err(info) => return self.fail_task(caller.task, info, env),
+        };
+        let of_result = || marks.values().map(Marks::processed).collect();
+        match request {
+            Request::Action(action) => {
+                // The workflow itself computes a part of such a result.
+                if !action.ad_hoc.is_empty() || !action.output.is_empty() {
+                    self.mark_result(caller, of_result());
+                }
+                self.launch(caller, action, env);
+            }
+            Request::Workflow { name, target, inputs } => {
+                for (name, marks) in marks {
+                    self.untrusted.marks.assign(&name, inputs.get(&name).and_then(Value::as_str), marks);
+                }
+                self.invoke(&name, target, inputs, Some(caller), env);
+            }
+            Request::Result(status, result) => {
+                self.mark_result(caller, of_result());
+                self.take_result(caller, status, result, None, env);
+            }
+            Request::Nothing => {}
         }
     }
 
     fn launch(&mut self, caller: Caller, call: ActionCall, env: Env<'_>) {
-        let ActionCall { action, input, untrusted, fragments, empty_literals, ad_hoc, delay, output } = call;
+        let ActionCall { action, input, origins, fragments, empty_literals, ad_hoc, delay, output } = call;
         let id = self.identity().derive("workflow-execution", &[self.effects.launches]);
         self.effects.launches += 1;
         let task = &self.tasks[caller.task as usize];
@@ -101,7 +120,8 @@ impl Instance {
             item: caller.item,
             action,
             input: input.into(),
-            untrusted,
+            untrusted: origins.untrusted,
+            marks: Some(origins.marks),
             fragments,
             empty_literals,
             delay,
@@ -126,6 +146,8 @@ impl Instance {
 pub(super) struct ItemSource {
     ctx: Context,
     variables: Vec<Object>,
+    /// The marks of any item, by the name of its variable.
+    marks: MarksByName,
     concurrency: usize,
 }
 
@@ -137,6 +159,9 @@ impl Instance {
             Ok(source) => source,
             Err(info) => return self.fail_task(seq, info, env),
         };
+        for (name, marks) in &source.marks {
+            self.untrusted.marks.assign(name, None, marks.clone());
+        }
         let count = source.variables.len();
         self.tasks[seq as usize].item_count = Some(number(count));
         self.items.insert(seq, Items::new(count));
@@ -154,8 +179,11 @@ impl Instance {
             limit => usize::try_from(limit).unwrap_or(usize::MAX),
         };
         let mut lists = Vec::with_capacity(definition.items.len());
+        let mut marks = MarksByName::new();
         for (name, list) in &definition.items {
-            match self.evaluate(list, &ctx, seq, env)? {
+            let (list, own) = self.scope_of_task(seq).evaluate_marked(list, &*ctx, env)?;
+            own.changed(Some(&list)).add_to(&mut marks, name);
+            match list {
                 Value::Array(list) => lists.push((name, list)),
                 other => return Err(format!("Wrong input format: the items for \"{name}\" are not a list: {other}.")),
             }
@@ -171,7 +199,7 @@ impl Instance {
                 variables.insert(name.clone(), value);
             }
         }
-        Ok(ItemSource { ctx: Context::clone(&ctx), variables, concurrency })
+        Ok(ItemSource { ctx: Context::clone(&ctx), variables, marks, concurrency })
     }
 
     /// Starts as many items of a running task as may run now, or completes the task after the last one.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use model::host::selector::{HostItem, Selector};
+use model::origin::MarksByName;
 use model::{Action, FileRef, Id, Object, WorkflowLanguage};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -41,6 +42,24 @@ pub enum StepAction {
 }
 
 impl StepAction {
+    /// Returns the marks of the parameters that [`Self::call`] makes of fields with these marks.
+    pub fn marks_of_call(&self, fields: &Object, marks: &MarksByName) -> MarksByName {
+        if let Self::Nested { .. } = self {
+            return marks.clone();
+        }
+        let mut found = MarksByName::new();
+        marks.get("host").cloned().unwrap_or_default().add_to(&mut found, "hosts");
+        for (key, marks) in marks {
+            for (name, value) in fields.get(key).and_then(Value::as_object).into_iter().flatten() {
+                match key.as_str() {
+                    "input" => marks.member(name).add_to(&mut found, name),
+                    _ => marks.member(name).changed(Some(value)).add_to(&mut found, &parameter_name(name)),
+                }
+            }
+        }
+        found
+    }
+
     /// Returns the action of a step of `workflow`, and the parameters for its evaluated fields.
     pub fn call(
         &self,

@@ -33,7 +33,7 @@ struct Run<'a> {
 pub fn run(case: &Case, document: &Document, keys: &Datastore, differences: &mut Vec<String>) {
     let program = Arc::new(Program::new(Definition::read(document)));
     let env = Env { keys, now: Timestamp::from_micros(0) };
-    let conductor = Conductor::create(program, IDENTITY, case.context.clone(), &case.inputs, [].into(), env);
+    let conductor = Conductor::create(program, IDENTITY, case.context.clone(), &case.inputs, Default::default(), env);
     let mut run = Run {
         case,
         conductor,

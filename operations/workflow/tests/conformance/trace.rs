@@ -16,7 +16,8 @@ use super::{IDENTITY, compare};
 pub fn run(case: &Case, document: &Document, keys: &Datastore, differences: &mut Vec<String>) {
     let program = Arc::new(Program::new(Definition::read(document)));
     let env = Env { keys, now: Timestamp::from_micros(0) };
-    let mut conductor = Conductor::create(program, IDENTITY, case.context.clone(), &case.inputs, [].into(), env);
+    let mut conductor =
+        Conductor::create(program, IDENTITY, case.context.clone(), &case.inputs, Default::default(), env);
     for (at, (op, recorded)) in case.ops.iter().zip(&case.expected.steps).enumerate() {
         let mut found = match step(&mut conductor, op, env) {
             Ok(found) => found,

@@ -29,6 +29,7 @@ acme.flow:
 fn begin_mistral(text: &str, inputs: Object) -> mistral::Begin {
     mistral::Begin {
         is_untrusted: false,
+        marks: Default::default(),
         id: id(1),
         execution: id(2),
         document: pycompat::yaml::load(text).unwrap(),

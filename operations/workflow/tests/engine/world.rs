@@ -116,7 +116,7 @@ pub fn begin(text: &str, inputs: Value) -> Begin {
         document: Document::load(text).unwrap(),
         context: Object::new(),
         inputs,
-        untrusted: [].into(),
+        untrusted: Default::default(),
         has_secrets: false,
     }
 }

@@ -94,6 +94,7 @@ impl Player {
     fn new(case: &Case) -> Self {
         let begin = Begin {
             is_untrusted: false,
+            marks: Default::default(),
             id: Id::of_content(b"workflow"),
             execution: Id::of_content(b"execution"),
             document: case.definition.clone(),
@@ -233,6 +234,7 @@ impl Player {
 fn start(tasks: &Value, keys: &dyn KeySource) -> Instance {
     let begin = Begin {
         is_untrusted: false,
+        marks: Default::default(),
         id: Id::of_content(b"workflow"),
         execution: Id::of_content(b"execution"),
         document: json!({"version": "2.0", "acme.flow": {"tasks": tasks}}),

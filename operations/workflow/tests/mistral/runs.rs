@@ -46,6 +46,7 @@ pub struct Run {
 pub fn start_mistral(document: &Value) -> mistral::Instance {
     let begin = mistral::Begin {
         is_untrusted: false,
+        marks: Default::default(),
         id: Id::of_content(b"workflow"),
         execution: Id::of_content(b"execution"),
         document: document.clone(),
@@ -86,7 +87,7 @@ pub fn start_orquesta(document: Document) -> OrquestaInstance {
         document,
         context: ["st2", "parent"].into_iter().map(|name| (name.to_owned(), json!({"user": "ana"}))).collect(),
         inputs: Object::new(),
-        untrusted: [].into(),
+        untrusted: Default::default(),
         has_secrets: false,
     };
     OrquestaInstance::start(&begin, program, ENV)

@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::fmt;
 use std::sync::Arc;
 
-use domain::executions::admit::hosts::require_no_other_login;
-use domain::hosts::{self, ssh_keys, trust};
+use domain::executions::admit::hosts::{PermittedHosts, require_no_other_login};
+use domain::hosts::{ssh_keys, trust};
 use domain::{DomainError, Services};
 use model::host::HostKey;
 use model::host::selector::{HostItem, Selector};
@@ -34,25 +34,20 @@ pub struct RegisteredHost {
 }
 
 impl RegisteredHosts {
-    /// Returns the hosts of the attempt's selection, with the logins that its start was checked for, and their current keys.
+    /// Returns the hosts that an attempt may log in to, with their current keys.
     pub async fn of_attempt(run: &Attempt<'_>, parameters: &Object) -> Result<Self, AttemptError> {
-        let Some(selection) = &run.execution.selection else { return Ok(Self::default()) };
-        let read = || async {
-            let mut found = hosts::named(run.services, selection.hosts.keys().map(String::as_str).collect()).await?;
-            let selected = selection
-                .hosts
-                .iter()
-                .filter_map(|(name, host)| Some(Host { login: host.login.clone(), ..found.remove(name)? }));
-            Self::new(run.services, selected.collect(), parameters).await
-        };
-        let read = Box::pin(until_store_answers(&run.stop, read)).await;
+        let read = Box::pin(until_store_answers(&run.stop, || Self::new(run.services, &run.hosts, parameters))).await;
         Ok(read.ok_or_else(|| AttemptError::new("the session ended before the start"))??)
     }
 
-    pub async fn new(services: &Arc<Services>, hosts: Vec<Host>, parameters: &Object) -> Result<Self, DomainError> {
+    pub async fn new(
+        services: &Arc<Services>,
+        hosts: &PermittedHosts,
+        parameters: &Object,
+    ) -> Result<Self, DomainError> {
         let (mut keys, mut all) = (HashMap::new(), HashMap::new());
         let has_port = parameters.get("port").is_some_and(|port| !port.is_null() && *port != SSH_PORT);
-        for host in hosts {
+        for host in hosts.iter().cloned() {
             require_no_other_login(&host, parameters)?;
             if let Some(name) = host.key.as_ref().filter(|name| !keys.contains_key(*name)) {
                 let private = vec![Arc::new(ssh_keys::private_key(services, name).await?)];

@@ -29,7 +29,7 @@ use crate::error::raised;
 use dict::{Dict, hashable};
 use list::List;
 
-pub(super) use source::{is_needed, rewrite};
+pub(crate) use source::{is_needed, rewrite};
 
 /// Maximum nesting of lists and mappings.
 const MAX_LEVEL: u32 = 200;

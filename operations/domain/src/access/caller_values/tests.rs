@@ -1,5 +1,7 @@
 use std::process::Command;
 
+use model::OwnedPrincipal;
+use model::origin::{Composition, Signs};
 use proptest::prelude::*;
 use pycompat::shell::quote;
 use serde_json::json;
@@ -8,15 +10,23 @@ use super::*;
 
 const POSIX: Control = Control::Command(Shell::Posix);
 
+fn ana(form: Form) -> Marks {
+    Marks::whole(Chooser::Restricted(OwnedPrincipal::parse("ana")), form)
+}
+
 /// Puts a caller's text in place of `RAW` or `QUOTED` in an author's text.
-fn insert(template: &str, text: &str) -> String {
-    template.replace("QUOTED", &quote(text)).replace("RAW", text)
+fn insert(template: &str, text: &str) -> (String, Marks) {
+    let (word, text) = if template.contains("RAW") { ("RAW", text.to_owned()) } else { ("QUOTED", quote(text)) };
+    let parts = Vec::from_iter(template.split(word).map(Value::from));
+    let composed = Composition::joined(&parts, &Marks::default(), &text, &ana(Form::Passed));
+    let command = composed.text().to_owned();
+    let marks = composed.into_marks(&command).unwrap();
+    (command, marks)
 }
 
 fn misuse(control: Control, template: &str, text: &str) -> Option<Misuse> {
-    let mut texts = CallerTexts::default();
-    texts.add(&text.into());
-    texts.misuse(control, &insert(template, text).into(), false)
+    let (command, marks) = insert(template, text);
+    super::misuse(control, &command.into(), &marks)
 }
 
 #[test]
@@ -59,6 +69,17 @@ fn only_the_callers_own_syntax_counts() {
         (POSIX, "rm '/dir/RAW'", "O'Brien and D'Arcy", code),
         (POSIX, "rm QUOTED", "-rf", option),
         (POSIX, "rm -- QUOTED", "-rf", None),
+        (POSIX, "date -d QUOTED", "-1day", None),
+        (POSIX, "rm RAW", "{a,-rf}", option),
+        (POSIX, "ls RAW", "a,-b", None),
+        (POSIX, "NAME=RAW; run", "a id", code),
+        (POSIX, "A=b make NAME=RAW", "a b", None),
+        (POSIX, "NAME=QUOTED run", "a id", None),
+        (POSIX, "echo `cat QUOTED`", "`id`", code),
+        (POSIX, "echo $(( QUOTED ))", "a[$(id)]", code),
+        (POSIX, "echo 'RAW'", r"it'\''s", None),
+        (POSIX, "echo RAW", "5$", None),
+        (POSIX, "cat <<END\nRAW\nid\nEND", "END", code),
         (POSIX, "ls | cut -d QUOTED -f1", "|", None),
         (POSIX, "cat <<'END'\nRAW\nEND", "it's $5;\n-x", None),
         (POSIX, "cat <<'END'\nRAW\nEND", "END\nid", code),
@@ -76,16 +97,28 @@ fn caller_sets_no_setting_of_ansible_except_a_login() {
         (json!({"ansible_python_interpreter": "id"}), Some(Misuse::Ansible)),
         (json!({"ansible_become_password": "$x", "version": "{{ 1 }}"}), None),
     ] {
-        let (mut texts, mut all) = (CallerTexts::default(), given.clone());
-        texts.add(&given);
+        let mut all = given.clone();
         all["ansible_port"] = 22.into();
-        assert_eq!(texts.misuse(Control::AnsibleVariables, &all, false), expected, "{given}");
+        let marks = given.as_object().unwrap().keys().map(|name| ana(Form::Passed).entry(name)).collect();
+        assert_eq!(super::misuse(Control::AnsibleVariables, &all, &marks), expected, "{given}");
+    }
+}
+
+#[test]
+fn computed_text_is_refused_only_for_signs_that_a_caller_may_have_added() {
+    let command = json!("ls -l a | wc");
+    for (signs, expected) in
+        [(Signs::of_text("/;"), None), (Signs::of_text("-"), Some(Misuse::Option)), (Signs::ALL, Some(Misuse::Code))]
+    {
+        assert_eq!(super::misuse(POSIX, &command, &ana(Form::Computed(signs))), expected);
     }
 }
 
 fn awkward_text() -> impl Strategy<Value = String> {
-    let pieces =
-        ["'", "\"", "\\", ";", "\n", " ", "#", "$", "(", ")", "`", "é", "END", "$(ran)", "`ran`", ";ran;", "\nran\n"];
+    let pieces = [
+        "'", "\"", "\\", ";", "\n", " ", "#", "$", "(", ")", "`", "é", "END", " ran", "$(ran)", "`ran`", ";ran;",
+        "\nran\n",
+    ];
     prop::collection::vec(prop::sample::select(pieces.to_vec()), 1..6).prop_map(|pieces| pieces.concat())
 }
 
@@ -94,9 +127,9 @@ proptest! {
 
     #[test]
     fn accepted_text_runs_nothing_in_bash(text in awkward_text()) {
-        for template in [": RAW x", ": 'RAW'", ": \"RAW\"", ": \"QUOTED\"", ": \"$(: RAW)\"", ": <<END\nRAW\nEND", ": # it's RAW"] {
+        for template in [": RAW x", ": 'RAW'", ": \"RAW\"", ": \"QUOTED\"", ": \"$(: RAW)\"", ": <<END\nRAW\nEND", ": # it's RAW", ": `: QUOTED`", "A=RAW"] {
             if misuse(POSIX, template, &text).is_none() {
-                let script = format!("exec 3>&1; ran() {{ echo ran >&3; }}\n{}", insert(template, &text));
+                let script = format!("exec 3>&1; ran() {{ echo ran >&3; }}\n{}", insert(template, &text).0);
                 let output = Command::new("bash").args(["-c", &script]).output().unwrap();
                 prop_assert!(output.stdout.is_empty(), "{script}");
             }
@@ -106,7 +139,7 @@ proptest! {
     #[test]
     fn quoted_text_is_accepted(text in awkward_text()) {
         for template in ["echo QUOTED | wc; id", "# it's\necho \"$(cat QUOTED)\" QUOTED"] {
-            prop_assert_eq!(misuse(POSIX, template, &text), None, "{}", insert(template, &text));
+            prop_assert_eq!(misuse(POSIX, template, &text), None, "{}", insert(template, &text).0);
         }
     }
 }

@@ -6,11 +6,12 @@
 use std::collections::BTreeSet;
 
 use model::access::rbac::GrantOrigin;
+use model::origin::{Chooser, Marks};
 use model::runner::Place;
 use model::{Execution, Object, OwnedPrincipal, Principal, Team};
 use serde_json::Value;
 
-use super::{ExecutionRequest, Origin, ParameterSource};
+use super::{ExecutionRequest, Origin, ParameterSource, marking};
 use crate::access::acting;
 use crate::services::catalog::Plan;
 use crate::{Denial, Result, Services};
@@ -34,6 +35,8 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
     let team = teams.of_pack(&plan.action.pack);
     if let Some(team) = team {
         context.server.acting_team.set(team.name.as_str());
+        // Its templates read the team's keys.
+        request.marks.datastore = Marks::default();
         // Whoever may try a draft could also save it as the team's.
         request.draft_authors = vec![team.principal().into()];
     }
@@ -42,7 +45,6 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
     }
     let user = OwnedPrincipal::from(request.requester(services));
     let writers = match &request.source {
-        _ if request.parameters.is_empty() => Vec::new(),
         ParameterSource::Caller => vec![user.clone()],
         ParameterSource::Authors(authors) => authors.clone(),
     };
@@ -66,8 +68,12 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
                 _ => {}
             }
         }
+        // A team's work needs only the team's rights to hosts. Other actions than workflows check their writers directly.
+        if plan.is_workflow() && request.context.acting_team().is_none() && !rights.is_admin(principal).await? {
+            marking::mark(plan, request, &Chooser::Limited(writer.clone()));
+        }
         if is_restricted {
-            super::restricted::add_caller(plan, request, writer);
+            marking::mark(plan, request, &Chooser::Restricted(writer));
         }
     }
     if team.is_some() && request.notify.is_some() && !request.notify_authors.contains(&user) {
@@ -166,6 +172,6 @@ fn restrict_to_values(services: &Services, plan: &Plan, request: &mut ExecutionR
     }
     request.untrusted.parameters.extend(request.parameters.keys().cloned());
     let caller = OwnedPrincipal::from(request.requester(services));
-    super::restricted::add_caller(plan, request, caller);
+    marking::mark(plan, request, &Chooser::Restricted(caller));
     Ok(())
 }

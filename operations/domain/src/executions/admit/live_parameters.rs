@@ -81,8 +81,13 @@ pub(super) async fn live_parameters(
     let action_schemas = &*deferred.other_schemas(plan);
     let rendering = Rendering { services, plan, action_schemas, request, user, reader, team, wants_config };
     let durations = plan.durations();
-    let given =
-        GivenParameters { durations: &durations, untrusted_variables: &untrusted_variables, ..given_in(request) };
+    let marks = request.marks.of_variables();
+    let given = GivenParameters {
+        durations: &durations,
+        untrusted_variables: &untrusted_variables,
+        marks: &marks,
+        ..given_in(request)
+    };
     if needs_context(rendering.schemas(), given) {
         vars.insert(ACTION_CONTEXT.to_owned(), request.context.to_object().into());
     }
@@ -92,8 +97,11 @@ pub(super) async fn live_parameters(
         true => Box::pin(rendering.limited(given, &authors, &mut vars, &mut secrets)).await?,
         false => rendering.all(given, &mut vars, &mut secrets).await?,
     };
-    let values = live.as_mut().map_or(&mut request.parameters, |live| &mut live.values);
-    values.extend(plain);
+    let (values, rendered_marks) = match &mut live {
+        Ok(live) => (&mut live.values, &mut live.origins.marks),
+        Err(_) => (&mut request.parameters, &mut request.marks.parameters),
+    };
+    plain_data::restore(plain, [action_schemas, &plan.runner.runner_parameters], &marks, values, rendered_marks);
     secrets.extend(&crate::secrets::former_secrets::in_parameters(services, &plan.action.reference, values).await?);
     request.secrets.extend(&secrets);
     Ok(live.map(|live| {
@@ -102,10 +110,11 @@ pub(super) async fn live_parameters(
             request.warning = super::null_texts::describe(&request.parameters, &live.values, &vars);
         }
         // The parent workflow has marked none of them, so it doesn't expect an untrusted result.
-        let has_untrusted = !live.untrusted.is_empty() || (untrusted.in_context && !deferred.is_empty());
+        let has_untrusted = !live.origins.untrusted.is_empty() || (untrusted.in_context && !deferred.is_empty());
         let is_unexpected = request.parent.is_some() && untrusted.parameters.is_empty() && has_untrusted;
         untrusted.in_result |= is_unexpected && (!is_limited || untrusted.in_context || plan.is_workflow());
-        untrusted.parameters = live.untrusted;
+        untrusted.parameters = live.origins.untrusted;
+        request.marks.parameters = live.origins.marks;
         if has_marks && plan.is_workflow() && !deferred.is_empty() && matches!(request.source, ParameterSource::Caller)
         {
             // The workflow would evaluate a caller's expressions, with its external secrets in the context.
@@ -158,15 +167,21 @@ impl Rendering<'_> {
         secrets: &mut SecretTexts,
     ) -> Result<Result<LiveParameters, ParamError>> {
         let mut values = Cow::Borrowed(given.values);
+        let mut marks = Cow::Borrowed(given.marks);
         if given.templates().next().is_some() {
             match self.own_templates(given, authors, vars, secrets).await? {
-                Ok(rendered) => values.to_mut().extend(rendered),
+                Ok(rendered) => {
+                    marks.to_mut().retain(|name, _| !rendered.values.contains_key(name));
+                    marks.to_mut().extend(rendered.origins.marks);
+                    values.to_mut().extend(rendered.values);
+                }
                 Err(error) => return Ok(Err(error)),
             }
         }
         let untrusted = values.keys().filter(|_| !self.services.settings.evaluate_untrusted_text).cloned().collect();
-        self.all(GivenParameters { values: &values, is_rendered: true, untrusted: &untrusted, ..given }, vars, secrets)
-            .await
+        let rendered =
+            GivenParameters { values: &values, is_rendered: true, untrusted: &untrusted, marks: &marks, ..given };
+        self.all(rendered, vars, secrets).await
     }
 
     /// Renders only the given templates, with what `authors` and the user may read.
@@ -176,7 +191,7 @@ impl Rendering<'_> {
         authors: &[OwnedPrincipal],
         vars: &mut JsonMap,
         secrets: &mut SecretTexts,
-    ) -> Result<Result<Object, ParamError>> {
+    ) -> Result<Result<LiveParameters, ParamError>> {
         let pack = &self.plan.action.pack;
         let caller = matches!(self.request.source, ParameterSource::Caller).then_some(self.user);
         let mut writers = Vec::from_iter(authors.iter().map(OwnedPrincipal::as_principal));

@@ -16,12 +16,16 @@
 //!
 //! An approval records a baseline. The work that it [covers](consents) [asks again](renewal) if that has changed.
 //!
-//! Work of a team [acts as that team](acting_team), whoever asks for it. The values of those who may only run it
-//! [stay values](restricted).
+//! Work of a team [acts as that team](acting_team), whoever asks for it.
+//!
+//! What users whom roles limit have chosen is [marked](marking). The parts of those who may only run an action
+//! [stay values](values).
 //!
 //! Selectors become lists of registered [`hosts`].
 //!
 //! Each kind has its own scope of [files](input_files) that it may name.
+//!
+//! Every request goes through the same [stages](prepare).
 //!
 //! Recovery creates no work of its own: it repeats one of these steps, and the derived id makes that take effect once.
 
@@ -45,6 +49,7 @@ pub mod hosts;
 mod input_files;
 mod inquiry_settings;
 mod live_parameters;
+mod marking;
 mod nested_runs;
 mod null_texts;
 mod pool;
@@ -54,11 +59,11 @@ pub(crate) mod recursion;
 pub mod renewal;
 mod repeat;
 mod request;
-pub(crate) mod restricted;
 pub mod settings;
 mod task;
 pub mod untrusted;
 pub mod used_settings;
+pub(crate) mod values;
 
 use futures::future::BoxFuture;
 use model::Policy;

@@ -1,7 +1,5 @@
 //! Work that repeats an execution: a user's re-run, or a policy's retry.
 
-use std::collections::BTreeSet;
-
 use model::access::rbac::GrantOrigin;
 use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
 use model::execution::{Continuation, TaskPath, UntrustedText};
@@ -9,7 +7,7 @@ use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _, S
 
 use super::history::History;
 use super::pool::PoolRequest;
-use super::{AdmittedExecution, ExecutionRequest, Origin, Work, acting_team, edits, restricted, untrusted};
+use super::{AdmittedExecution, ExecutionRequest, Origin, Work, acting_team, edits, marking, untrusted};
 use crate::access::acting;
 use crate::access::rights::{self, Requester};
 use crate::executions::control::steering;
@@ -75,7 +73,14 @@ pub(super) async fn inherit(services: &Services, original: &Execution) -> Result
         pool: PoolRequest::repeat(original),
         selection: original.selection.clone(),
         untrusted: untrusted::text_of(services, original),
-        restricted: restricted::of_repetition(original, &BTreeSet::new()),
+        marks: marking::of_repetition(services, original).await?,
+        former_sources: original
+            .restricted
+            .iter()
+            .flat_map(|input| &input.sources)
+            .copied()
+            .filter(|id| *id != original.id)
+            .collect(),
         draft: draft::definition(services, original).await?,
         draft_authors: draft::authors(original),
         secrets: texts,
@@ -120,7 +125,9 @@ impl Rerun<'_> {
         let is_validated = !changed.is_empty() && requester.is_some() && services.rbac.is_on();
         let untrusted = &request.untrusted.parameters - &changed;
         request.untrusted = UntrustedText { parameters: untrusted, ..UntrustedText::default() };
-        request.restricted = restricted::of_repetition(original, &changed);
+        request.is_own_rerun =
+            original.marks.is_some() && context.user.as_deref().is_some_and(|user| is_own(user, original));
+        marking::restart(&mut request);
         request.inherited = request.parameters.keys().filter(|name| !parameters.contains_key(*name)).cloned().collect();
         request.parameters.extend(parameters);
         if is_borrowed {
@@ -172,10 +179,13 @@ async fn failed_part(services: &Services, original: &Execution, named: Vec<Strin
     Err(DomainError::Invalid(reason.to_owned()))
 }
 
+fn is_own(user: &str, original: &Execution) -> bool {
+    original.user() == Some(user) && original.parent.is_none() && original.cause.is_none()
+}
+
 /// Returns `true` if a user who has only a share repeats what another user, a rule or a workflow has requested.
 async fn borrows_by_share(services: &Services, user: &str, original: &Execution) -> Result<bool> {
-    let is_own = original.user() == Some(user) && original.parent.is_none() && original.cause.is_none();
-    let Some(rights) = services.rbac.rights().filter(|_| !is_own) else { return Ok(false) };
+    let Some(rights) = services.rbac.rights().filter(|_| !is_own(user, original)) else { return Ok(false) };
     Ok(rights.origin(Principal::parse(user), &original.action).await? == Some(GrantOrigin::Share))
 }
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::access::rbac::GrantOrigin;
-use model::execution::restricted::RestrictedInput;
 use model::execution::{Continuation, KeyLink, Purpose, TemplateFragment, UntrustedText};
+use model::origin::ExecutionMarks;
 use model::{
     Action, ExecutionContext, Id, JsonMap, Object, OwnedPrincipal, PackBehavior, PinnedRevisions, Principal,
     ResourceSnapshot, TriggeredBy,
@@ -55,6 +55,8 @@ pub(crate) struct ExecutionRequest {
     pub inherited: BTreeSet<String>,
     /// For a re-run: parameters that have the original's values.
     pub unchanged: BTreeSet<String>,
+    /// Set for a re-run by the user whose choices the original has recorded.
+    pub is_own_rerun: bool,
     /// Name of the team whose rule or workflow asks for the work.
     pub requesting_team: Option<String>,
     /// For a task: parameters that its definition sets to a constant empty list or null.
@@ -91,7 +93,10 @@ pub(crate) struct ExecutionRequest {
     pub vars: JsonMap,
     /// Parts of the request that may contain untrusted text. Such parameters aren't rendered.
     pub untrusted: UntrustedText,
-    pub restricted: Option<Box<RestrictedInput>>,
+    /// The parts that users whom roles limit have chosen.
+    pub marks: ExecutionMarks,
+    /// The executions in which nodes of release 0.5.0 find these users' values.
+    pub former_sources: BTreeSet<Id>,
     pub started_by: Option<String>,
     pub job_key: Option<String>,
     /// For a rule: its owner's former right to the action, whose limits outlast it.

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::execution::{TaskPath, TemplateFragment, UntrustedText};
+use model::origin::MarksByName;
 use model::{Action, Execution, ExecutionContext, Id, Object, OwnedPrincipal, PinnedRevisions};
 use serde_json::Value;
 
 use super::pool::PoolRequest;
-use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion, restricted, untrusted};
+use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, marking, recursion, untrusted};
 use crate::access::rights;
 use crate::executions::basis::purpose;
 use crate::executions::record::inherited_secrets::InheritedSecrets;
@@ -31,6 +32,8 @@ pub struct Task<'a> {
     pub is_rendered: bool,
     /// Parameters that may contain untrusted text.
     pub untrusted: BTreeSet<String>,
+    /// The marks of the parameters; `None` if a release before 0.6.0 has computed them.
+    pub marks: Option<MarksByName>,
     /// The authors' templates in the untrusted parameters.
     pub fragments: Vec<TemplateFragment>,
     /// Parameters that the definition sets to a constant empty list or null.
@@ -63,6 +66,7 @@ impl<'a> Task<'a> {
             parameters,
             is_rendered: false,
             untrusted: BTreeSet::new(),
+            marks: Some(MarksByName::new()),
             fragments: Vec::new(),
             empty_literals: BTreeSet::new(),
             context: ExecutionContext { user: parent.context.user.clone(), ..ExecutionContext::default() },
@@ -111,7 +115,8 @@ impl<'a> Task<'a> {
             origin: if self.is_rendered { Origin::ChainNode { notifies } } else { Origin::Task { notifies } },
             id: Some(self.id),
             action: self.action.to_owned(),
-            restricted: restricted::of_task(services, parent, &self.parameters, &self.untrusted),
+            marks: marking::of_task(services, parent, &self.parameters, &self.untrusted, self.marks).await?,
+            former_sources: parent.restricted.as_ref().map(|input| input.sources.clone()).unwrap_or_default(),
             parameters: self.parameters,
             source: ParameterSource::Authors(authors),
             draft_authors,
@@ -178,6 +183,7 @@ impl<'a> Task<'a> {
         }
         check_rerun(services, parent.user(), &self.parameters, edited).await?;
         self.untrusted.retain(|name| !changed.contains(name));
+        self.marks.iter_mut().for_each(|marks| marks.retain(|name, _| !changed.contains(name)));
         self.parameters.extend(edited.clone());
         Ok(())
     }

@@ -3,14 +3,16 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use expr::params::{FinalParameters, GivenParameters, ParamError, needs_context, render_final_with_durations};
+use expr::params::{FinalParameters, GivenParameters, ParamError, complete, needs_context};
+use model::execution::file::takes_files;
+use model::origin::{Form, MarksByName};
 use model::{Action, Execution, Object};
 use serde_json::Value;
 
 use super::deferred_defaults::DeferredDefaults;
 use super::{Basis, secret_defaults};
 use crate::datastore::DatastoreCaller;
-use crate::executions::record::secrets;
+use crate::executions::record::{marks, secrets};
 use crate::rendering::authorship::limited_authors_of_defaults;
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::{config_context, config_secrets, limited_config_context};
@@ -100,6 +102,7 @@ impl Plan {
             };
             secret_defaults::refresh(services, execution, &config, &mut given)?;
         }
+        let marks = self.marks_for_rendering(services, execution).await?;
         let mut plain = Object::new();
         if let Cow::Owned(given) = &mut given {
             plain = plain_data::take(plain_data::names([action, runner], GivenParameters::new(given, true)), given);
@@ -116,18 +119,32 @@ impl Plan {
         }
         vars.insert("config_context".to_owned(), Value::Object(config));
         let key_user = execution.context.key_reader().unwrap_or(basis.principal);
+        let durations = self.durations();
         let render = |context: &expr::Context<'_>| {
             context.requiring_keys(execution.behavior.requires_keys, |context| {
-                render_final_with_durations([action, runner], given, &self.durations(), context)
+                let live =
+                    GivenParameters { durations: &durations, marks: &marks, ..GivenParameters::new(given, true) };
+                complete([action, runner], live, context)
             })
         };
         let reader = DatastoreCaller { user: key_user, trusted: false };
         let (mut rendered, mut texts) =
             Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await?;
         if let Ok(rendered) = &mut rendered {
-            rendered.action.extend(plain);
+            plain_data::restore(plain, [action, runner], &marks, &mut rendered.action, &mut rendered.marks);
         }
         texts.extend(&of_config);
         Ok((rendered, texts))
+    }
+
+    /// An action gets a file as a path, which the node chooses.
+    async fn marks_for_rendering(&self, services: &Services, execution: &Execution) -> Result<MarksByName> {
+        let mut marks = marks::of_execution(services, execution).await?.of_variables();
+        for (name, marks) in marks.iter_mut().filter(|_| !self.is_workflow()) {
+            if self.action.parameters.get(name).is_some_and(takes_files) {
+                *marks = std::mem::take(marks).with_forms(|_| Form::Permitted);
+            }
+        }
+        Ok(marks)
     }
 }

@@ -1,14 +1,16 @@
-//! The lists of hosts in an execution's parameters, with their selectors unexpanded.
+//! The lists of hosts in an execution's parameters.
 
 use std::collections::BTreeMap;
 
-use expr::params::has_template;
+use expr::params::{FinalParameters, has_template};
+use model::Execution;
 use model::host::plain::PlainHost;
 use model::host::selector::{Selector, list_in};
-use model::{Execution, Object};
+use model::origin::{Marks, MarksByName};
+use serde_json::Value;
 
 use super::Basis;
-use crate::executions::record::secrets;
+use crate::executions::record::{hosts, secrets};
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result, Services};
@@ -16,13 +18,21 @@ use crate::{DomainError, Result, Services};
 #[derive(Debug, Default)]
 pub(crate) struct WrittenHosts {
     /// By the name of the parameter.
-    pub lists: BTreeMap<String, String>,
+    pub lists: BTreeMap<String, WrittenList>,
     port: Option<u16>,
 }
 
+#[derive(Debug)]
+pub(crate) struct WrittenList {
+    /// All its items, with commas between them.
+    pub text: String,
+    pub value: Value,
+    pub marks: Marks,
+}
+
 impl WrittenHosts {
-    /// Defaults that are templates count only if there are `settings` to render them with. A value that can't be
-    /// determined is left out: the attempt reports that.
+    /// Reads the lists with their selectors unexpanded. Defaults that are templates count only if there are `settings` to
+    /// render them with. A value that can't be determined is left out: the attempt checks it.
     pub async fn read(
         services: &Services,
         plan: &Plan,
@@ -33,25 +43,35 @@ impl WrittenHosts {
         let own = |name: &str| given.get(name).filter(|value| !value.is_null());
         let default = |name: &str| plan.parameters.get(name)?.get("default");
         let is_template = |name: &String| own(name).is_none() && default(name).is_some_and(has_template);
-        let mut rendered = Object::new();
         if let Some(settings) = settings.filter(|_| plan.host_parameters.keys().any(is_template))
             && let Ok(all) = Box::pin(plan.parameters_with(services, execution, settings)).await?
         {
-            rendered.extend(all.runner.into_iter().chain(all.action));
+            return Ok(Self::of_final(plan, &all));
         }
-        let value = |name: &str| {
-            rendered.get(name).or_else(|| own(name)).or_else(|| default(name).filter(|value| !has_template(value)))
+        let value = |name: &str| own(name).or_else(|| default(name).filter(|value| !has_template(value)));
+        let unmarked = MarksByName::new();
+        Ok(Self::new(plan, value, execution.marks.as_ref().map_or(&unmarked, |marks| &marks.parameters)))
+    }
+
+    pub fn of_final(plan: &Plan, parameters: &FinalParameters) -> Self {
+        Self::new(plan, |name| parameters.get(name), &parameters.marks)
+    }
+
+    fn new<'a>(plan: &Plan, value: impl Fn(&str) -> Option<&'a Value>, marks: &MarksByName) -> Self {
+        let list = |(name, schema): (&String, &Value)| {
+            let value = value(name)?;
+            let mut text = list_in(value).unwrap_or_else(|| hosts::texts_in(schema, value).join(","));
+            if !plan.takes_selectors(name) {
+                // A workflow passes `host:NAME` on to actions that reach the host in their own way.
+                text = Vec::from_iter(text.split(',').map(|item| Selector::host_in(item.trim()).unwrap_or(item)))
+                    .join(",");
+            }
+            let marks = marks.get(name).cloned().unwrap_or_default();
+            Some((name.clone(), WrittenList { text, value: value.clone(), marks }))
         };
-        // A workflow passes `host:NAME` on to actions that reach the host in their own way.
-        let unselected = |list: String| {
-            Vec::from_iter(list.split(',').map(|item| Selector::host_in(item.trim()).unwrap_or(item))).join(",")
-        };
-        let list = |name: &str| {
-            list_in(value(name)?).map(|list| if plan.takes_selectors(name) { list } else { unselected(list) })
-        };
-        let lists = plan.host_parameters.keys().filter_map(|name| Some((name.clone(), list(name)?))).collect();
+        let lists = plan.host_parameters.iter().filter_map(list).collect();
         let port = value("port").filter(|_| plan.action.capabilities().place == model::runner::Place::Ssh);
-        Ok(Self { lists, port: port.and_then(|port| u16::try_from(port.as_u64()?).ok()) })
+        Self { lists, port: port.and_then(|port| u16::try_from(port.as_u64()?).ok()) }
     }
 
     pub async fn of_stored(services: &Services, execution: &Execution) -> Result<Self> {
@@ -67,6 +87,10 @@ impl WrittenHosts {
     }
 
     pub fn plain(&self) -> Vec<PlainHost> {
-        self.lists.values().flat_map(|list| PlainHost::all_in(list, self.port)).collect()
+        self.lists.values().flat_map(|list| self.plain_in(list)).collect()
+    }
+
+    pub fn plain_in(&self, list: &WrittenList) -> Vec<PlainHost> {
+        PlainHost::all_in(&list.text, self.port).collect()
     }
 }

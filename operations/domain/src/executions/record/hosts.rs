@@ -44,6 +44,13 @@ pub fn in_parameters<'a>(
     texts.iter().map(|text| masker.mask_text(text)).collect()
 }
 
+/// Returns the texts of a value that its schema marks as hosts.
+pub(crate) fn texts_in(schema: &Value, value: &Value) -> Vec<String> {
+    let mut texts = Vec::new();
+    collect(schema, value, &mut texts);
+    texts
+}
+
 fn collect(schema: &Value, value: &Value, texts: &mut Vec<String>) {
     let is_host = schema["format"] == "host";
     match value {
@@ -55,6 +62,7 @@ fn collect(schema: &Value, value: &Value, texts: &mut Vec<String>) {
                 }
             }
         }
+        Value::Object(fields) if is_host => fields.values().for_each(|field| collect(schema, field, texts)),
         Value::Object(fields) => {
             for (name, field) in fields {
                 property_schemas(schema, name).into_iter().for_each(|schema| collect(schema, field, texts));

@@ -7,6 +7,7 @@ pub mod hosts;
 pub(crate) mod inherited_secrets;
 pub mod kinds;
 pub mod large;
+pub mod marks;
 pub mod mask;
 pub mod results;
 pub(crate) mod rule_key;

@@ -7,7 +7,7 @@ use model::{Execution, Json, Object, Status};
 use serde_json::{Value, json};
 
 use super::attempt_secrets::AttemptSecrets;
-use crate::executions::admit::restricted;
+use crate::executions::admit::values::require_values;
 use crate::executions::record::{mask, secrets};
 use crate::secrets::declared::can_mark;
 use crate::secrets::masking::SecretTexts;
@@ -33,12 +33,13 @@ impl Plan {
         let (rendered, decrypted) = self.render(services, execution, None, &schemas, given, external.values()).await?;
         let mut parameters = rendered.map_err(|error| external.explain(&error))?;
         external.complete(&mut parameters)?;
+        // Work that is under way elsewhere must still be found, and stopped.
+        if execution.external.is_none() {
+            require_values(self, execution, &parameters)?;
+        }
         if let Some(selection) = &execution.selection {
             selection.expand(&mut parameters.runner);
             selection.expand(&mut parameters.action);
-        }
-        if execution.restricted.is_some() {
-            Box::pin(restricted::require_values(services, self, execution, &parameters)).await?;
         }
         Ok((parameters, decrypted))
     }

@@ -8,6 +8,7 @@ use serde_json::{Number, Value};
 
 use super::approval;
 use super::approval_events::{remind, reminder_times};
+use super::response_marks;
 use crate::executions::StoredExecution;
 use crate::executions::control::cancel::{cancel_workflows_between, is_below_stopped_workflow, root_of};
 use crate::executions::record::secrets::store_texts;
@@ -258,6 +259,10 @@ pub async fn complete(
     answer: Option<(Value, &str)>,
 ) -> Result<StoredExecution> {
     let needs_post_run = needs_post_run(services, inquiry).await? || reports_failure(services, inquiry, status).await?;
+    let marks = match &answer {
+        Some((result, user)) => Box::pin(response_marks::of_result(services, inquiry, result, user)).await?,
+        None => None,
+    };
     update(services, inquiry.id, |execution, now| {
         if execution.status != Status::Pending || (answer.is_some() && is_overdue(execution, now)) {
             return Err(DomainError::Superseded(format!("{} is not waiting for a response", execution.id)));
@@ -266,6 +271,9 @@ pub async fn complete(
         if let Some((result, user)) = &answer {
             set_result(execution, result.clone());
             execution.context.resumed_by.set(*user);
+            if marks.is_some() {
+                execution.marks.get_or_insert_default().result.clone_from(&marks);
+            }
         } else if status == Status::Timeout
             && execution.runner_type == approval::RUNNER
             && let Some(ResultValue::Inline(Value::Object(mut result))) = execution.result.clone()

@@ -6,6 +6,7 @@ pub mod approval_settings;
 pub mod freeze;
 pub mod inquiry;
 pub mod permits;
+mod response_marks;
 pub mod schedule;
 pub mod secret_source;
 pub mod waits;

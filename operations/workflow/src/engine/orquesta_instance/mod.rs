@@ -8,8 +8,10 @@ mod scheduling;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::execution::UntrustedData;
+use model::origin::Origin;
 use model::resource::Object;
-use model::{Id, JsonMap, Timestamp};
+use model::{Id, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use workflow_state::WorkflowChanges;
@@ -61,8 +63,8 @@ pub struct Begin {
     pub inputs: Object,
     /// Set if the inputs may contain secrets.
     pub has_secrets: bool,
-    /// Inputs and variables of `context` that may contain untrusted text.
-    pub untrusted: BTreeSet<String>,
+    /// The origins of the inputs, and of the variables of `context`.
+    pub untrusted: UntrustedData,
 }
 
 impl OrquestaInstance {
@@ -140,12 +142,8 @@ impl WorkflowInstance for OrquestaInstance {
         Object::from_iter([("st2".to_owned(), st2.into())])
     }
 
-    fn has_untrusted_result(&self) -> bool {
-        let state = self.conductor.state();
-        let mut outputs = state.output.iter().flat_map(JsonMap::keys);
-        // Errors quote results and values.
-        self.conductor.has_failure() && !state.untrusted.is_empty()
-            || outputs.any(|name| state.untrusted.variables.contains(name))
+    fn result_origin(&self) -> Origin {
+        self.conductor.result_origin()
     }
 
     fn effects(&mut self) -> &mut Effects {
@@ -185,6 +183,11 @@ impl WorkflowInstance for OrquestaInstance {
                     self.conductor.distrust_task(&running.task);
                 }
             }
+            MessageBody::ResultMarks { marks } => {
+                if let Some(running) = self.running.get(&source) {
+                    self.conductor.mark_result(&running.task, running.item, marks);
+                }
+            }
             MessageBody::UnconfirmedHosts { hosts } => self.conductor.record_unconfirmed_hosts(hosts),
             MessageBody::CanceledByPolicy { policy, reason } => {
                 if let Some(ActiveExecution { task, route, .. }) = self.running.get(&source) {
@@ -218,6 +221,7 @@ impl WorkflowInstance for OrquestaInstance {
             MessageBody::Control { .. }
             | MessageBody::Timer { .. }
             | MessageBody::UntrustedResult
+            | MessageBody::ResultMarks { .. }
             | MessageBody::UnconfirmedHosts { .. }
             | MessageBody::CanceledByPolicy { .. }
             | MessageBody::CleanupWaits

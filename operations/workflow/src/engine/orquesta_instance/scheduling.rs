@@ -132,8 +132,8 @@ impl OrquestaInstance {
         let TaskRequest { id: task, route, actions, delay, concurrency, .. } = request;
         let written = self.conductor.program().definition.tasks.get(&*task).and_then(|task| task.input.as_object());
         let empty_literals = ChildExecutionRequest::empty_literals_of(written);
-        for ActionRequest { action, input, untrusted, fragments, item, pool } in actions {
-            if !untrusted.is_empty() {
+        for ActionRequest { action, input, origins, fragments, item, pool } in actions {
+            if !origins.untrusted.is_empty() {
                 // An action may return what it was given.
                 self.conductor.distrust_task(&task);
             }
@@ -167,7 +167,8 @@ impl OrquestaInstance {
                 item,
                 action: action.as_str().map_or_else(|| action.to_string(), str::to_owned),
                 input,
-                untrusted,
+                untrusted: origins.untrusted,
+                marks: Some(origins.marks),
                 fragments,
                 empty_literals: empty_literals.clone(),
                 delay: delay

@@ -1,10 +1,11 @@
 //! The conductor: its data, creation and loading, and the status of the workflow.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 use expr::workflow::{EvalError, Traced, UntrustedData, evaluate_traced};
 use expr::{KeySource, TextCache};
+use model::origin::{Marks, Origin};
 use model::resource::Object;
 use model::{Json, JsonMap, Timestamp};
 
@@ -54,17 +55,16 @@ pub struct Conductor {
 
 impl Conductor {
     /// Creates a workflow: evaluates `input` and `vars` on top of the parent context, and stages the first tasks. If an
-    /// expression fails, the workflow is created as failed, with all such errors in its log. `untrusted` names the inputs
-    /// and the variables of the parent context that may contain untrusted text.
+    /// expression fails, the workflow is created as failed, with all such errors in its log. `untrusted` has the origins
+    /// of the inputs, and of the variables of the parent context.
     pub fn create(
         program: Arc<Program>,
         identity: Identity,
         parent: Object,
         inputs: &Object,
-        untrusted: BTreeSet<String>,
+        untrusted: UntrustedData,
         env: Env<'_>,
     ) -> Self {
-        let untrusted = UntrustedData { variables: untrusted, ..UntrustedData::default() };
         let state = State { version: VERSION, untrusted, ..State::default() };
         let mut conductor = Self { index: Index::default(), program, identity, state };
         let (initial, failures) = conductor.initial_context(parent, inputs, env);
@@ -136,9 +136,15 @@ impl Conductor {
         for (Assignment { name, value, .. }, is_input) in assignments {
             let evaluated = match given.get(name).filter(|_| is_input) {
                 Some(given) if self.state.untrusted.variables.contains(name) => {
-                    Ok(Traced { value: Json::from(given), is_untrusted: true })
+                    Ok(Traced { value: Json::from(given), origin: Origin::default() })
                 }
-                given => evaluate_traced(given.unwrap_or(value), &self.scope(&context, None, env)),
+                Some(given) => evaluate_traced(given, &self.scope(&context, None, env)).map(|mut traced| {
+                    if !self.state.untrusted.marks.is_empty() && *traced.value.value() != *given {
+                        traced.origin.marks.extend(self.state.untrusted.marks.variable(name, None).changed(None));
+                    }
+                    traced
+                }),
+                None => evaluate_traced(value, &self.scope(&context, None, env)),
             };
             match evaluated {
                 Ok(value) => {
@@ -150,12 +156,18 @@ impl Conductor {
         (context, failures)
     }
 
-    /// Returns the new value of a variable, and records if it is untrusted.
-    pub(super) fn assign(&mut self, name: &str, value: Traced) -> Json {
-        if value.is_untrusted {
+    /// Returns the new value of a variable, and records its origin.
+    pub(super) fn assign(&mut self, name: &str, Traced { value, origin }: Traced) -> Json {
+        if origin.is_untrusted {
             self.state.untrusted.variables.insert(name.to_owned());
         }
-        Context::compact(value.value)
+        self.state.untrusted.marks.assign(name, value.as_parsed().and_then(|value| value.as_str()), origin.marks);
+        Context::compact(value)
+    }
+
+    /// Records the marks of a result of a task, or of one of its items.
+    pub fn mark_result(&mut self, task: &str, item: Option<u32>, marks: Marks) {
+        self.state.untrusted.marks.add_result(task, if item.is_some() { marks.computed(None) } else { marks });
     }
 
     /// Records that the items or results of a task may contain untrusted text.

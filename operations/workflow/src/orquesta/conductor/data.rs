@@ -3,6 +3,7 @@
 
 use expr::workflow::{CurrentTask, Dialect, EvalError, Scope, Tasks, UntrustedData, evaluate, evaluate_traced};
 use expr::{DecryptError, KeyLookup, KeyRequest, KeySource};
+use model::origin::Origin;
 use model::{Json, JsonMap};
 use serde_json::{Value, json};
 
@@ -104,6 +105,26 @@ impl Conductor {
         }
 
         self.state.output = Some(output.into_fields()).filter(|output| !output.is_empty());
+    }
+
+    /// Returns the origin of a completed workflow's result.
+    pub fn result_origin(&self) -> Origin {
+        let data = &self.state.untrusted;
+        let mut output = Origin::default();
+        for (name, value) in self.state.output.iter().flatten() {
+            let marks = data.marks.variable(name, value.as_parsed().and_then(Value::as_str));
+            output.add_member(name, Origin { is_untrusted: data.variables.contains(name), marks });
+        }
+        let mut result = Origin::default();
+        result.add_member("output", output);
+        if self.has_failure() {
+            // Errors quote results and values.
+            result.add_member(
+                "errors",
+                Origin { is_untrusted: data.has_untrusted_text(), marks: data.marks.of_anything() },
+            );
+        }
+        result
     }
 
     /// Evaluates texts with the data of a task's latest instance, or without a task with those of the whole workflow.
@@ -251,7 +272,7 @@ tasks:
         let program = Arc::new(Program::new(Definition::read(&Document::load(TEXT).unwrap())));
         let identity = Identity { id: Id::from_bytes([1; 12]), created: env.now };
         let inputs = Object::from_iter([("name".to_owned(), json!("Ana"))]);
-        let mut conductor = Conductor::create(program, identity, Object::new(), &inputs, [].into(), env);
+        let mut conductor = Conductor::create(program, identity, Object::new(), &inputs, UntrustedData::default(), env);
         conductor.request_status(Status::Running).unwrap();
         conductor.next_tasks(env);
         for (status, result) in [(Status::Running, None), (Status::Succeeded, Some("hello".into()))] {

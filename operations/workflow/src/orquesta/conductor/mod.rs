@@ -11,6 +11,7 @@ mod data;
 mod deadlines;
 mod events;
 mod index;
+mod item_marks;
 mod outcome;
 mod rerun;
 mod retries;

@@ -1,12 +1,12 @@
 //! Selection and rendering of the tasks to run next.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use expr::workflow::{
     CurrentTask, EvalError, Scope, TaskInput, TemplateFragment, evaluate, evaluate_input, evaluate_list,
 };
 use model::Json;
+use model::origin::Origins;
 use model::resource::Object;
 use pycompat::type_name;
 use serde_json::Value;
@@ -15,6 +15,7 @@ use super::base::{Conductor, Env};
 use super::batches;
 use super::data::quantity;
 use super::index::RenderedItems;
+use super::item_marks::ItemMarks;
 use crate::orquesta::spec::quantities::{self, Batches, ItemCount};
 use crate::orquesta::{Context, ErrorEntry, Items, StagedTask, Status, Task, WithItems};
 
@@ -41,8 +42,7 @@ pub struct ActionRequest {
     /// Null if the task has no action and succeeds at once.
     pub action: Value,
     pub input: Json,
-    /// Parameters in `input` that may contain untrusted text.
-    pub untrusted: BTreeSet<String>,
+    pub origins: Origins,
     /// The authors' templates in the untrusted parameters.
     pub fragments: Vec<TemplateFragment>,
     pub item: Option<u32>,
@@ -129,14 +129,14 @@ impl Conductor {
         let scope = self.scope(&ctx, Some(CurrentTask { id: &staged.id, route: staged.route, result: None }), env);
         let delay = delay_of(task, staged, &scope)?;
         let action = action_of(task, &scope)?;
-        let TaskInput { value: input, untrusted, fragments } = evaluate_input(&task.input, &scope)?;
+        let TaskInput { value: input, origins, fragments } = evaluate_input(&task.input, &scope, None)?;
         Ok(Some(TaskRequest {
             id: staged.id.clone(),
             route: staged.route,
             actions: vec![ActionRequest {
                 action,
                 input,
-                untrusted,
+                origins,
                 fragments,
                 item: None,
                 pool: pool_of(task, &scope)?,
@@ -219,9 +219,11 @@ impl Conductor {
             self.state.staged.entry(number).and_modify(|staged| staged.item_values = Some(hosts));
             self.index.unstored.staged.insert(number);
         }
-        if list.is_untrusted {
+        if list.origin.is_untrusted {
             self.distrust_task(&id);
         }
+        let item_marks = ItemMarks::new(&list.value, &list.origin.marks);
+        item_marks.of_any().clone().add_to(&mut self.state.untrusted.marks.items, &id);
         let graph = &self.program.graph;
         let may_keep_items =
             with.retries_only_failed && graph.node_of(&id).is_some_and(|node| graph.get(node).retry.is_some());
@@ -242,15 +244,17 @@ impl Conductor {
         let max_failures = quantity("max_failures", with.max_failures.as_ref(), &scope, ItemCount::read)?;
         let max_failures = max_failures.map(|count| count.of(values.len())).or(batches.is_some().then_some(0));
         let mut actions = Vec::with_capacity(values.len());
-        for (number, element) in (0..).zip(values) {
-            let item = item_of(if task.step.is_some() { &[] } else { &with.names }, element);
+        let names = if task.step.is_some() { &[] } else { with.names.as_slice() };
+        for (number, element) in (0_u32..).zip(values) {
+            let item = item_of(names, element);
             let scope = Scope { item: Some(&item), ..scope };
             let action = action_of(task, &scope)?;
-            let TaskInput { value: input, untrusted, fragments } = evaluate_input(&task.input, &scope)?;
+            let marks = item_marks.of_item(number as usize, element, names);
+            let TaskInput { value: input, origins, fragments } = evaluate_input(&task.input, &scope, Some(&marks))?;
             actions.push(ActionRequest {
                 action,
                 input,
-                untrusted,
+                origins,
                 fragments,
                 item: Some(number),
                 pool: pool_of(task, &scope)?,

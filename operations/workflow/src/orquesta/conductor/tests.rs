@@ -23,7 +23,7 @@ fn env() -> Env<'static> {
 
 fn conductor(text: &str, inputs: Object) -> Conductor {
     let program = Arc::new(Program::new(Definition::read(&Document::load(text).unwrap())));
-    let mut conductor = Conductor::create(program, IDENTITY, Object::new(), &inputs, [].into(), env());
+    let mut conductor = Conductor::create(program, IDENTITY, Object::new(), &inputs, Default::default(), env());
     if !conductor.status().is_completed() {
         conductor.request_status(Status::Running).unwrap();
     }

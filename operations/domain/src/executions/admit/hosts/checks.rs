@@ -1,4 +1,4 @@
-//! The conditions for acting on a host, which apply at admission and at the start.
+//! The conditions for acting on a host, which apply at admission, at the start and before each login.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,8 @@ use model::host::Maintenance;
 use model::{Execution, Host, Object, OwnedPrincipal, Principal};
 
 use super::cleanup::EarlierTasks;
-use crate::executions::basis::written_hosts::WrittenHosts;
+use crate::executions::basis::written_hosts::{WrittenHosts, WrittenList};
+use crate::executions::wait::permits::host_locks;
 use crate::executions::wait::window;
 use crate::{Denial, DomainError, Result, Services};
 
@@ -36,6 +37,38 @@ pub(super) async fn require_use(
         }
     }
     Ok(())
+}
+
+/// Returns the registered hosts that an execution would lock for the plain addresses in a list.
+pub(super) async fn locked_by_address(
+    services: &Services,
+    execution: &Execution,
+    written: &WrittenHosts,
+    list: &WrittenList,
+) -> Result<Vec<Host>> {
+    if !services.rbac.is_on() || !host_locks::is_locking(services, execution).await? {
+        return Ok(Vec::new());
+    }
+    let plain = written.plain_in(list);
+    let mut hosts = Box::pin(host_locks::candidates(services, &plain)).await?;
+    hosts.retain(|host| plain.iter().any(|item| item.is(host)));
+    Ok(hosts)
+}
+
+/// Like [`require_use`], for a host that a plain address in a parameter would lock. Its users would have to wait otherwise.
+pub(super) async fn require_lock_use(
+    services: &Services,
+    execution: &Execution,
+    users: &BTreeSet<OwnedPrincipal>,
+    parameter: &str,
+    host: &Host,
+) -> Result<()> {
+    require_use(services, execution, users, host).await.map_err(|error| match error {
+        DomainError::Forbidden(denial) => {
+            Denial::Lock { parameter: parameter.to_owned(), denial: Box::new(denial) }.into()
+        }
+        other => other,
+    })
 }
 
 /// Fails if the host has a stored key, and the parameters of an SSH runner say how to log in.

@@ -7,7 +7,7 @@ use model::Execution;
 use model::execution::Purpose;
 use model::host::selection::HostSelection;
 
-use super::resolver::Resolver;
+use super::resolver::{Choosers, Resolver};
 use crate::access::acting;
 use crate::executions::basis::purpose::is_in_cleanup;
 use crate::executions::update;
@@ -24,7 +24,8 @@ pub async fn select_items(
     let workflow = &*acting::current(services, workflow).await?;
     let purpose = if is_cleanup || is_in_cleanup(services, workflow).await? { Purpose::Cleanup } else { Purpose::Main };
     let mut resolver = Resolver::new(services, workflow, Some(workflow.id), purpose, HostSelection::default()).await?;
-    let (items, _) = resolver.resolve(list, &BTreeSet::from_iter(workflow.authors.iter().cloned())).await?;
+    let authors = BTreeSet::from_iter(workflow.authors.iter().cloned());
+    let items = resolver.resolve(list, &authors, &Choosers::new()).await?.items;
     let HostSelection { groups, skipped, .. } = &resolver.selection;
     let recorded = update(services, workflow.id, |stored, _| {
         let selection = Arc::make_mut(stored.selection.get_or_insert_default());

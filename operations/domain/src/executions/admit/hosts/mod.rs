@@ -1,28 +1,30 @@
 //! Turns the selectors of a request into its [selection](HostSelection), and checks that again before the start.
+//!
+//! [`PermittedHosts`] is the check that every login passes. Admission and the start refuse earlier, with the same [`checks`].
 
 mod checks;
 mod cleanup;
 mod items;
+mod logins;
 mod resolver;
 mod review;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use expr::params::reads_variable;
 use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::host::selection::{HostList, HostSelection};
-use model::host::selector::{HostItem, has_selector};
-use model::runner::has_listed_values;
-use model::{Execution, Object, OwnedPrincipal, has_text};
+use model::host::selector::{HostItem, chosen_items, has_selector, list_in};
+use model::origin::{Chooser, Form, Marks};
+use model::{Execution, OwnedPrincipal};
 
 pub use self::checks::require_no_other_login;
 pub use self::items::select_items;
-use self::resolver::Resolver;
+pub use self::logins::PermittedHosts;
+use self::resolver::{Choosers, Resolver};
 pub(crate) use self::review::{reselect, state};
 use super::{ExecutionRequest, Origin, ParameterSource};
-use crate::access::rights;
-use crate::executions::basis::written_hosts::WrittenHosts;
+use crate::executions::basis::written_hosts::{WrittenHosts, WrittenList};
 use crate::executions::record::hosts::set_selection;
 use crate::executions::record::secrets::ExecutionSecrets;
 use crate::rendering::authorship::author_of_action;
@@ -35,61 +37,19 @@ use crate::{DomainError, Feature, Result, Services};
 pub(super) struct HostRequest {
     /// Those who wrote the request's parameters.
     writers: Vec<OwnedPrincipal>,
-    /// The parameters whose values they determine.
-    chosen: BTreeSet<String>,
-    /// Set if a workflow gets selectors that admission doesn't expand.
-    has_unmarked: bool,
     former: Option<Arc<HostSelection>>,
     is_retry: bool,
     settings: FixedSettings,
 }
 
-/// Returns the parameters that an unrendered request determines, directly or through defaults that read its values.
-pub(super) fn chosen_parameters(plan: &Plan, request: &ExecutionRequest) -> BTreeSet<String> {
-    let mut chosen = BTreeSet::new();
-    if plan.host_parameters.is_empty() && !plan.is_workflow() {
-        return chosen;
-    }
-    for (name, value) in request.parameters.iter().filter(|(_, value)| !value.is_null()) {
-        let former = request.selection.as_ref().and_then(|selection| selection.lists.get(name));
-        let is_fixed = (request.unchanged.contains(name) && former.is_some_and(|list| list.is_fixed))
-            || plan.parameters.get(name).is_some_and(|schema| has_listed_values(schema) || schema["default"] == *value);
-        chosen.extend((!is_fixed).then(|| name.clone()));
-    }
-    while let Some((name, _)) = plan.action.parameters.iter().find(|(name, schema)| {
-        let reads_request = |text: &str| {
-            reads_variable(text, |read| chosen.contains(read) || read == "action_context")
-                || expr::may_read_member(text, "st2kv", "user")
-        };
-        !chosen.contains(*name) && has_text(&schema["default"], &reads_request)
-    }) {
-        chosen.insert(name.clone());
-    }
-    chosen
-}
-
 impl HostRequest {
     /// Returns `None` if the request has nothing to do with hosts.
-    pub fn new(
-        services: &Services,
-        plan: &Plan,
-        request: &ExecutionRequest,
-        chosen: BTreeSet<String>,
-        rendered: &Object,
-    ) -> Option<Self> {
-        let mentions_selector = |text: &str| text.contains("host:") || text.contains("group:");
-        let mut others = chosen.iter().filter(|name| !plan.takes_selectors(name)).filter_map(|name| rendered.get(name));
-        let has_unmarked = plan.is_workflow()
-            && plan.action.step_source.is_none()
-            && services.rbac.is_on()
-            && others.any(|value| has_text(value, &mentions_selector));
-        (has_unmarked || !plan.host_parameters.is_empty() || request.selection.is_some()).then(|| Self {
+    pub fn new(services: &Services, plan: &Plan, request: &ExecutionRequest) -> Option<Self> {
+        (!plan.host_parameters.is_empty() || request.selection.is_some()).then(|| Self {
             writers: match &request.source {
                 ParameterSource::Caller => vec![request.requester(services).into()],
                 ParameterSource::Authors(authors) => authors.clone(),
             },
-            chosen,
-            has_unmarked,
             former: request.selection.clone(),
             is_retry: request.origin == Origin::Retry,
             settings: request.settings.clone(),
@@ -122,61 +82,94 @@ impl HostRequest {
         secrets: &SecretTexts,
     ) -> Result<HostSelection> {
         let has_hosts = services.catalog.hosts().await?.has_hosts;
-        let mut written = WrittenHosts::read(services, plan, execution, has_hosts.then_some(&self.settings)).await?;
+        let written = WrittenHosts::read(services, plan, execution, has_hosts.then_some(&self.settings)).await?;
         let purpose = execution.purpose.unwrap_or(model::execution::Purpose::Main);
         checks::require_plain_in_service(services, execution, purpose, &written).await?;
         let mut selection = HostSelection::default();
-        if self.has_unmarked {
-            selection.suppliers.extend(rights::limited(services, &self.writers).await?);
-        }
         if let Some(former) = self.former.as_ref().filter(|_| execution.continued().or(execution.completes()).is_some())
         {
             selection.groups.clone_from(&former.groups);
             selection.skipped.extend(former.skipped.clone().into_iter().filter(|_| execution.action_is_workflow));
         }
-        // Without registered hosts, such a text means what its workflow makes of it.
-        written.lists.retain(|name, list| {
-            let has_typo = has_hosts && HostItem::split(list).any(crate::hosts::lists::is_misspelled);
-            plan.takes_selectors(name) && (has_selector(list) || has_typo) && (has_hosts || !plan.is_workflow())
-        });
-        if written.lists.is_empty() {
+        let mut selecting = Vec::new();
+        for (name, list) in &written.lists {
+            for host in checks::locked_by_address(services, execution, &written, list).await? {
+                let mut users = self.users(services, plan, list).await?;
+                users.extend(choosers(&list.marks).into_keys());
+                checks::require_lock_use(services, execution, &users, name, &host).await?;
+            }
+            let has_typo = has_hosts && HostItem::split(&list.text).any(crate::hosts::lists::is_misspelled);
+            // Without registered hosts, such a text means what its workflow makes of it.
+            if plan.takes_selectors(name)
+                && (has_selector(&list.text) || has_typo)
+                && (has_hosts || !plan.is_workflow())
+            {
+                selecting.push((name, list));
+            }
+        }
+        if selecting.is_empty() {
             return Ok(selection);
         }
         let mut resolver = Resolver::new(services, execution, execution.parent, purpose, selection).await?;
-        for (name, list) in &written.lists {
+        for (name, list) in selecting {
             let in_field = |error| match error {
                 DomainError::Invalid(text) => {
                     DomainError::InvalidField { field: name.clone(), text: Masker::new(secrets).mask_text(&text) }
                 }
                 other => other,
             };
-            require_public(plan, name, list, secrets).map_err(in_field)?;
-            let is_fixed = !self.chosen.contains(name);
-            let mut users = BTreeSet::from_iter(if is_fixed {
-                author_of_action(services, &plan.action).await?
-            } else {
-                self.writers.clone()
-            });
-            if execution.untrusted.parameters.contains(name) || (!is_fixed && services.settings.evaluate_untrusted_text)
-            {
-                users.extend(resolver.suppliers());
-            }
-            let (items, hosts) = resolver.resolve(list, &users).await.map_err(in_field)?;
+            require_expandable(plan, name, list, secrets).map_err(in_field)?;
+            let mut users = self.users(services, plan, list).await?;
+            let selects = |item: &HostItem<'_>| matches!(item, HostItem::Included(_));
+            let of_users = list.marks.clone().filter(|by, _| matches!(by, Chooser::Limited(_)));
+            let is_chosen = chosen_items(&list.value, &of_users).iter().any(selects);
+            let choosers = if is_chosen { choosers(&of_users) } else { Choosers::new() };
+            let resolved = resolver.resolve(&list.text, &users, &choosers).await.map_err(in_field)?;
             if plan.action.capabilities().place == model::runner::Place::Ssh {
                 let given = execution.parameters.object();
-                hosts.iter().try_for_each(|host| require_no_other_login(host, &given))?;
+                resolved.hosts.iter().try_for_each(|host| require_no_other_login(host, &given))?;
             }
-            resolver.selection.lists.insert(name.clone(), HostList { items, users, is_fixed });
+            users.extend(choosers.into_keys().filter(|_| !resolved.has_accepted_hosts));
+            resolver
+                .selection
+                .lists
+                .insert(name.clone(), HostList { items: resolved.items, users, is_fixed: is_fixed(list) });
         }
         Ok(resolver.selection)
     }
+
+    /// Returns those who need the right to all hosts of a list, unless the execution acts as a team.
+    async fn users(&self, services: &Services, plan: &Plan, list: &WrittenList) -> Result<BTreeSet<OwnedPrincipal>> {
+        let users = if is_fixed(list) { author_of_action(services, &plan.action).await? } else { self.writers.clone() };
+        Ok(BTreeSet::from_iter(users))
+    }
 }
 
-/// A selection is stored in clear, and approvers see it.
-fn require_public(plan: &Plan, name: &str, list: &str, secrets: &SecretTexts) -> Result<()> {
+/// Returns `true` if the action's author has chosen all hosts of a list.
+fn is_fixed(list: &WrittenList) -> bool {
+    !list.marks.choosers().any(|(by, _)| *by == Chooser::Request)
+}
+
+/// Returns the users who have chosen a part of a list through the workflows above.
+fn choosers(marks: &Marks) -> Choosers {
+    let users = marks.choosers().filter_map(|(by, form)| match by {
+        Chooser::Limited(user) => Some((user.clone(), matches!(form, Form::Computed(_)))),
+        Chooser::Restricted(_) | Chooser::Request | Chooser::Unrecorded => None,
+    });
+    users.collect()
+}
+
+/// Fails unless a list is flat and public: a selection is stored in clear, and approvers see it.
+fn require_expandable(plan: &Plan, name: &str, list: &WrittenList, secrets: &SecretTexts) -> Result<()> {
+    if list_in(&list.value).is_none() {
+        return Err(DomainError::Invalid(format!(
+            "\"{name}\" selects registered hosts, so it must be a text or a list of texts."
+        )));
+    }
     let masker = Masker::new(secrets);
     let is_secret = |item| matches!(item, HostItem::Plain(text) if masker.mask_text(text) != text || secrets.iter().any(|secret| secret.contains(text)));
-    if plan.parameters.get(name).is_some_and(|schema| schema["secret"] == true) || HostItem::split(list).any(is_secret)
+    if plan.parameters.get(name).is_some_and(|schema| schema["secret"] == true)
+        || HostItem::split(&list.text).any(is_secret)
     {
         return Err(DomainError::Invalid(format!("\"{name}\" is secret, so it can't select registered hosts.")));
     }

@@ -1,11 +1,11 @@
 //! Expands selectors. A group has the members with which the run first named it, or else the approved ones, or else the
 //! current ones.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use model::execution::Purpose;
-use model::host::selection::{HostSelection, SelectedHost};
+use model::host::selection::{HostList, HostSelection, SelectedHost};
 use model::host::selector::{HostItem, Selector};
 use model::{Execution, Host, Id, OwnedPrincipal};
 
@@ -14,7 +14,19 @@ use super::cleanup::EarlierTasks;
 use crate::executions::basis::approved_hosts::ApprovedHosts;
 use crate::executions::record::large;
 use crate::hosts::{self, HostsByName, lists};
-use crate::{DomainError, Result, Services};
+use crate::{Denial, DomainError, Result, Services};
+
+/// The users who have chosen hosts through the workflows above, each with `true` if the hosts were computed from their input.
+pub(super) type Choosers = BTreeMap<OwnedPrincipal, bool>;
+
+pub(super) struct ResolvedList {
+    /// In order.
+    pub items: Vec<String>,
+    /// The registered hosts among them.
+    pub hosts: Vec<Host>,
+    /// Set if the run had accepted some of these before, so that the choosers' rights didn't count.
+    pub has_accepted_hosts: bool,
+}
 
 pub(super) struct Resolver<'a> {
     services: &'a Services,
@@ -22,6 +34,8 @@ pub(super) struct Resolver<'a> {
     purpose: Purpose,
     /// The selections of the workflows above, the innermost first.
     above: Vec<Arc<HostSelection>>,
+    /// The hosts that users with the right to them have chosen for these workflows.
+    accepted: HashSet<String>,
     /// The record of the earliest approval that covers the work.
     approved: Option<ApprovedHosts>,
     earlier: EarlierTasks<'a>,
@@ -38,7 +52,8 @@ impl<'a> Resolver<'a> {
         purpose: Purpose,
         selection: HostSelection,
     ) -> Result<Self> {
-        let (mut above, mut approved) = (Vec::new(), None);
+        let mut above = Vec::<Arc<HostSelection>>::new();
+        let mut approved = None;
         for level in 0..=execution.depth {
             let Some(id) = workflow else { break };
             let Some(found) = large::read(services, id).await? else { break };
@@ -49,15 +64,29 @@ impl<'a> Resolver<'a> {
             workflow = found.parent;
         }
         let earlier = EarlierTasks::of(services, execution, purpose).await?;
-        Ok(Self { services, execution, purpose, above, approved, earlier, known: HostsByName::new(), selection })
+        let chosen = above.iter().flat_map(|selection| selection.lists.values()).filter(|list| !list.is_fixed);
+        let has_choosers = execution.marks.as_ref().is_some_and(|marks| marks.has_limited_chooser());
+        let accepted = chosen.filter(|_| has_choosers).flat_map(HostList::registered).map(str::to_owned).collect();
+        Ok(Self {
+            services,
+            execution,
+            purpose,
+            above,
+            accepted,
+            approved,
+            earlier,
+            known: HostsByName::new(),
+            selection,
+        })
     }
 
-    pub fn suppliers(&self) -> Vec<OwnedPrincipal> {
-        self.above.iter().flat_map(|selection| &selection.suppliers).cloned().collect()
-    }
-
-    /// Adds the hosts of a list to the selection. Returns its items in order, and the registered hosts among them.
-    pub async fn resolve(&mut self, list: &str, users: &BTreeSet<OwnedPrincipal>) -> Result<(Vec<String>, Vec<Host>)> {
+    /// Adds the hosts of a list to the selection.
+    pub async fn resolve(
+        &mut self,
+        list: &str,
+        users: &BTreeSet<OwnedPrincipal>,
+        choosers: &Choosers,
+    ) -> Result<ResolvedList> {
         let named = HashSet::<&str>::from_iter(HostItem::split(list).filter_map(|item| match item {
             HostItem::Included(Selector::Host(name)) | HostItem::Excluded(Selector::Host(name)) => Some(name),
             _ => None,
@@ -74,19 +103,39 @@ impl<'a> Resolver<'a> {
                 "Host \"{name}\" isn't registered. `st2 host list` shows the hosts."
             )));
         }
-        let (mut items, mut selected) = (Vec::new(), Vec::new());
+        let mut resolved = ResolvedList { items: Vec::new(), hosts: Vec::new(), has_accepted_hosts: false };
         for item in wanted {
             if let Some(name) = Selector::host_in(&item) {
+                if let Some(host) = self.known.get(name).filter(|_| !choosers.is_empty()).cloned() {
+                    resolved.has_accepted_hosts |= self.check_choosers(&host, choosers).await?;
+                }
                 let Some(host) = self.add(name, named.contains(name), users).await? else { continue };
-                selected.push(host);
+                resolved.hosts.push(host);
             }
-            items.push(item);
+            resolved.items.push(item);
         }
-        if items.is_empty() {
+        if resolved.items.is_empty() {
             Err(checks::nothing_left(self.selection.skipped.iter().next()))
         } else {
-            Ok((items, selected))
+            Ok(resolved)
         }
+    }
+
+    /// Fails unless the choosers may use a host. Returns `true` if their rights don't count: a workflow above has checked
+    /// whoever chose this host, or a cleanup returns to it.
+    async fn check_choosers(&mut self, host: &Host, choosers: &Choosers) -> Result<bool> {
+        if self.accepted.contains(&host.name) || self.earlier.have_used(&host.name).await? {
+            return Ok(true);
+        }
+        for (user, is_computed) in choosers {
+            match checks::require_use(self.services, self.execution, &[user.clone()].into(), host).await {
+                Err(DomainError::Forbidden(Denial::Host { user, host })) if *is_computed => {
+                    return Err(Denial::ComputedHost { user, host }.into());
+                }
+                checked => checked?,
+            }
+        }
+        Ok(false)
     }
 
     async fn pin_members(&mut self, group: &str) -> Result<()> {

@@ -1,5 +1,6 @@
 //! Compares the hosts of a waiting execution with their present state.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::Execution;
@@ -14,6 +15,7 @@ use crate::executions::basis::written_hosts::WrittenHosts;
 use crate::executions::record::hosts::set_selection;
 use crate::executions::wait::permits::host_locks;
 use crate::executions::{StoredExecution, update};
+use crate::hosts::HostsByName;
 use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services, hosts};
 
@@ -22,30 +24,62 @@ pub(crate) async fn state(services: &Services, purpose: Purpose, execution: &Exe
     if !is_remote && execution.hosts.is_none() && execution.selection.is_none() {
         return Ok(HostState::Unchanged);
     }
-    match Box::pin(review(services, purpose, execution)).await {
+    let reviewed = async {
+        let has_maintenance =
+            services.catalog.hosts().await?.maintained.iter().any(|host| host.maintenance_at(services.now()).is_some());
+        let written = match has_maintenance || host_locks::is_locking(services, execution).await? {
+            true => WrittenHosts::of_stored(services, execution).await?,
+            false => WrittenHosts::default(),
+        };
+        Result::Ok(review(services, purpose, execution, &written).await?.state)
+    };
+    match Box::pin(reviewed).await {
         Err(error @ DomainError::Store(_)) => Err(error),
         Err(reason) => Ok(HostState::Unusable(reason.to_string())),
         state => state,
     }
 }
 
-async fn review(services: &Services, purpose: Purpose, execution: &Execution) -> Result<HostState> {
-    host_locks::require_lockable(services, execution).await?;
+pub(super) struct Review {
+    pub state: HostState,
+    /// The selected hosts that are still registered.
+    pub hosts: HostsByName,
+}
+
+/// Fails unless an execution may use and lock its hosts now. A cleanup returns to the hosts that it was admitted for.
+pub(super) async fn review(
+    services: &Services,
+    purpose: Purpose,
+    execution: &Execution,
+    written: &WrittenHosts,
+) -> Result<Review> {
+    host_locks::require_lockable(services, execution, written).await?;
+    let names = execution.selection.iter().flat_map(|selection| selection.hosts.keys());
+    let hosts = hosts::named(services, names.map(String::as_str).collect()).await?;
     if purpose == Purpose::Cleanup {
-        return Ok(HostState::Unchanged);
+        return Ok(Review { state: HostState::Unchanged, hosts });
     }
-    if services.catalog.hosts().await?.maintained.iter().any(|host| host.maintenance_at(services.now()).is_some()) {
-        checks::require_plain_in_service(
-            services,
-            execution,
-            purpose,
-            &WrittenHosts::of_stored(services, execution).await?,
-        )
-        .await?;
+    checks::require_plain_in_service(services, execution, purpose, written).await?;
+    let execution = &*acting::current(services, execution).await?;
+    for (name, list) in written.lists.iter().filter(|_| execution.context.acting_team().is_some()) {
+        for host in checks::locked_by_address(services, execution, written, list).await? {
+            checks::require_lock_use(services, execution, &BTreeSet::new(), name, &host).await?;
+        }
     }
-    let Some(admitted) = execution.selection.as_deref() else { return Ok(HostState::Unchanged) };
-    let current = hosts::named(services, admitted.hosts.keys().map(String::as_str).collect()).await?;
-    let (execution, mut selection) = (&*acting::current(services, execution).await?, admitted.clone());
+    let state = match execution.selection.as_deref() {
+        Some(admitted) => review_selection(services, execution, admitted, &hosts).await?,
+        None => HostState::Unchanged,
+    };
+    Ok(Review { state, hosts })
+}
+
+async fn review_selection(
+    services: &Services,
+    execution: &Execution,
+    admitted: &HostSelection,
+    current: &HostsByName,
+) -> Result<HostState> {
+    let mut selection = admitted.clone();
     for list in admitted.lists.values() {
         for name in Vec::from_iter(list.registered()) {
             let host =

@@ -1,0 +1,112 @@
+//! The marks of a function's result. Those functions that only put their operands together keep the place of each.
+
+use model::origin::{Composition, Marks};
+use serde_json::Value;
+
+#[derive(Debug)]
+pub(super) struct Operand<'t> {
+    pub value: Value,
+    pub marks: Marks,
+    /// The name under which it is passed.
+    pub label: Option<&'t str>,
+}
+
+pub(super) fn marks(function: &str, mut operands: Vec<Operand<'_>>, result: &Value) -> Marks {
+    let located = match result {
+        Value::String(text) => compose(function, &operands).and_then(|composed| composed.into_marks(text)),
+        Value::Array(items) if function == "+" => concatenate(&operands, items),
+        Value::Object(_) if function == "+" => merge(&operands, result),
+        _ => None,
+    };
+    located.unwrap_or_else(|| match operands.pop() {
+        // Without a second operand, the author has added no text.
+        Some(only) if operands.is_empty() => only.marks.changed(Some(&only.value)),
+        last => operands.into_iter().chain(last).map(|operand| operand.marks.computed(Some(&operand.value))).collect(),
+    })
+}
+
+fn compose(function: &str, operands: &[Operand<'_>]) -> Option<Composition> {
+    let mut composed = Composition::default();
+    match (function, operands) {
+        ("+" | "~" | "concat", all) => all.iter().for_each(|operand| composed.push(&operand.value, &operand.marks)),
+        ("join", [list]) => composed = Composition::joined(list.value.as_array()?, &list.marks, "", &Marks::default()),
+        ("join", [first, second]) => {
+            let (list, separator) = if first.value.is_array() { (first, second) } else { (second, first) };
+            composed =
+                Composition::joined(list.value.as_array()?, &list.marks, separator.value.as_str()?, &separator.marks);
+        }
+        ("trim" | "strip", [only]) => {
+            let text = only.value.as_str()?;
+            let end = text.trim_end().len();
+            composed.push_part(text, end - text.trim().len()..end, &only.marks);
+        }
+        ("replace", [text, old, new]) if text.marks.is_empty() => {
+            let parts = Vec::from_iter(text.value.as_str()?.split(old.value.as_str()?).map(Value::from));
+            composed = Composition::joined(&parts, &text.marks, new.value.as_str()?, &new.marks);
+        }
+        ("format" | "percent_format" | "%", [pattern, values @ ..]) if pattern.marks.is_empty() => {
+            return format(pattern.value.as_str()?, values, function != "format");
+        }
+        _ => return None,
+    }
+    Some(composed)
+}
+
+/// Fills `%s`, `%d`, `{}`, `{0}` and `{name}`. With `takes_tuple`, a single list has the values.
+fn format(pattern: &str, values: &[Operand<'_>], takes_tuple: bool) -> Option<Composition> {
+    let positional = |at: usize| match values {
+        [Operand { value: Value::Array(items), marks, .. }] if takes_tuple => {
+            Some((items.get(at)?, marks.member(&at.to_string())))
+        }
+        _ => values.get(at).map(|operand| (&operand.value, operand.marks.clone())),
+    };
+    let named = |name: &str| {
+        values.iter().find(|operand| operand.label == Some(name)).map(|operand| (&operand.value, operand.marks.clone()))
+    };
+    let has_percents = takes_tuple || pattern.contains("%s");
+    let signs: &[char] = if has_percents { &['%'] } else { &['{', '}'] };
+    let mut composed = Composition::default();
+    let mut rest = pattern;
+    let mut used = 0;
+    while let Some(at) = rest.find(signs) {
+        composed.push_text(&rest[..at], &Marks::default());
+        let (sign, after) = rest[at..].split_at(1);
+        if let Some(after) = after.strip_prefix(sign) {
+            composed.push_text(sign, &Marks::default());
+            rest = after;
+            continue;
+        }
+        let (field, after) =
+            if has_percents { ("", after.strip_prefix(['s', 'd'])?) } else { after.split_once('}')? };
+        let (value, marks) = match field.parse() {
+            Ok(index) => positional(index)?,
+            Err(_) if field.is_empty() => positional(used)?,
+            Err(_) => named(field)?,
+        };
+        composed.push(value, &marks);
+        used += 1;
+        rest = after;
+    }
+    composed.push_text(rest, &Marks::default());
+    Some(composed)
+}
+
+fn concatenate(lists: &[Operand<'_>], result: &[Value]) -> Option<Marks> {
+    let mut marks = Marks::default();
+    let mut items = result.iter().enumerate();
+    for list in lists {
+        for (index, item) in list.value.as_array()?.iter().enumerate() {
+            let (at, _) = items.next().filter(|(_, found)| *found == item)?;
+            marks.extend(list.marks.member(&index.to_string()).under(&at.to_string()));
+        }
+    }
+    items.next().is_none().then_some(marks)
+}
+
+fn merge(mappings: &[Operand<'_>], result: &Value) -> Option<Marks> {
+    let of_entry = |(key, value): (&String, &Value)| {
+        let last = mappings.iter().rfind(|mapping| mapping.value.get(key).is_some())?;
+        (last.value[key] == *value).then(|| last.marks.entry(key))
+    };
+    result.as_object()?.iter().map(of_entry).collect()
+}

@@ -1,0 +1,238 @@
+//! Locates marked data in the result of a template.
+//!
+//! The parts of the template are evaluated again, one by one. Their marks count only if the parts make up the actual
+//! result. Wherever that fails, the whole value is marked as computed from everything that its terms read.
+
+use std::collections::BTreeMap;
+
+use budget::Budget;
+use model::Object;
+use model::origin::{Composition, Form, Marks};
+use serde_json::{Value, json};
+
+use super::assembly::{self, Operand};
+use super::term::{Code, Kind, Read, Statement, Template, Term};
+use crate::yaql;
+
+/// The data with which a template was rendered.
+pub(crate) trait Inputs {
+    fn marks(&self, read: &Read) -> Marks;
+
+    /// Evaluates an expression, in which `locals` hide other variables.
+    fn evaluate_jinja(&self, expression: &str, locals: &Object) -> Option<Value>;
+
+    fn evaluate_yaql(&self, _expression: &yaql::Expr) -> Option<Value> {
+        None
+    }
+}
+
+impl Template {
+    /// Returns the marks of a result. It is `None` if it is too large to be examined.
+    pub(crate) fn trace(&self, result: Option<&Value>, inputs: &dyn Inputs) -> Marks {
+        if self.reads().all(|read| inputs.marks(read).is_empty()) {
+            return Marks::default();
+        }
+        Budget::transient(|| {
+            let mut tracer = Tracer::new(self, inputs);
+            let located = match (self.statements.as_slice(), result) {
+                _ if self.changes => None,
+                ([Statement::Print { term, .. }], None) => term.as_read().map(|read| tracer.marks_of(read)),
+                (_, Some(Value::String(text))) => {
+                    let mut output = Composition::default();
+                    tracer.run(&self.statements, &mut output).and_then(|()| output.into_marks(text))
+                }
+                ([Statement::Print { term, .. }], Some(value)) => Some(tracer.explain(term, value)),
+                _ => None,
+            };
+            located.unwrap_or_else(|| self.bound(inputs)).bounded(result)
+        })
+    }
+
+    /// Returns marks that cover any result.
+    pub(crate) fn bound(&self, inputs: &dyn Inputs) -> Marks {
+        let tracer = Tracer::new(self, inputs);
+        self.terms(self.changes).into_iter().map(|term| tracer.bound(term)).collect()
+    }
+}
+
+struct Tracer<'a> {
+    template: &'a Template,
+    inputs: &'a dyn Inputs,
+    /// The variables that `set` and `for` have bound.
+    locals: Object,
+    local_marks: BTreeMap<String, Marks>,
+}
+
+impl<'a> Tracer<'a> {
+    fn new(template: &'a Template, inputs: &'a dyn Inputs) -> Self {
+        Self { template, inputs, locals: Object::new(), local_marks: BTreeMap::new() }
+    }
+
+    fn run(&mut self, statements: &[Statement], output: &mut Composition) -> Option<()> {
+        for statement in statements {
+            budget::check_time().ok()?;
+            match statement {
+                Statement::Text(text) => output.push_text(text, &Marks::default()),
+                Statement::Print { term, .. } => {
+                    let printed = self.operand(self.chosen(term))?;
+                    output.push(&printed.value, &printed.marks);
+                }
+                Statement::If { condition, then, otherwise } => {
+                    let holds = pycompat::is_truthy(&self.evaluate(condition)?);
+                    self.run(if holds { then } else { otherwise }, output)?;
+                }
+                Statement::For { names, items, body } => self.run_loop(names, items, body, output)?,
+                Statement::Set { name, value } => {
+                    let Operand { value, marks, .. } = self.operand(self.chosen(value))?;
+                    self.bind(name, value, marks);
+                }
+                Statement::Other { .. } => return None,
+            }
+        }
+        Some(())
+    }
+
+    fn run_loop(&mut self, names: &[String], list: &Term, body: &[Statement], output: &mut Composition) -> Option<()> {
+        let Operand { value, mut marks, .. } = self.operand(list)?;
+        let items = match value {
+            Value::Array(items) => items,
+            Value::Object(ref fields) => {
+                marks = marks.computed(Some(&value));
+                fields.keys().map(|key| key.as_str().into()).collect()
+            }
+            _ => return None,
+        };
+        let outer = (self.locals.clone(), self.local_marks.clone());
+        let length = items.len();
+        for (index, item) in items.into_iter().enumerate() {
+            let marks = marks.member(&index.to_string());
+            if let [name] = names {
+                self.bind(name, item, marks);
+            } else {
+                for (at, name) in names.iter().enumerate() {
+                    self.bind(name, item.get(at)?.clone(), marks.member(&at.to_string()));
+                }
+            }
+            let state = json!({
+                "index": index + 1, "index0": index, "first": index == 0, "last": index + 1 == length, "length": length,
+            });
+            self.bind("loop", state, Marks::default());
+            self.run(body, output)?;
+            self.locals.clone_from(&outer.0);
+            self.local_marks.clone_from(&outer.1);
+        }
+        Some(())
+    }
+
+    fn bind(&mut self, name: &str, value: Value, marks: Marks) {
+        self.locals.insert(name.to_owned(), value);
+        self.local_marks.insert(name.to_owned(), marks);
+    }
+
+    fn evaluate(&self, term: &Term) -> Option<Value> {
+        match &term.code {
+            Code::Value(value) => Some(value.clone()),
+            Code::Jinja(range) => self.inputs.evaluate_jinja(self.template.code.get(range.clone())?, &self.locals),
+            Code::Yaql(expression) => self.inputs.evaluate_yaql(expression),
+            Code::None => None,
+        }
+    }
+
+    /// Returns the option that a choice takes, or else the term itself. A choice without `else` has no value by itself.
+    fn chosen<'t>(&self, term: &'t Term) -> &'t Term {
+        let Kind::Choice(options) = &term.kind else { return term };
+        for (condition, option) in options {
+            match self.evaluate(condition) {
+                Some(value) if pycompat::is_truthy(&value) => return self.chosen(option),
+                Some(_) => {}
+                None => break,
+            }
+        }
+        term
+    }
+
+    fn operand<'t>(&self, term: &'t Term) -> Option<Operand<'t>> {
+        let value = self.evaluate(term)?;
+        Some(Operand { marks: self.explain(term, &value), value, label: term.label.as_deref() })
+    }
+
+    fn marks_of(&self, read: &Read) -> Marks {
+        let marks = match self.local_marks.get(&read.name) {
+            Some(local) => local.clone().at(&read.path),
+            None => self.inputs.marks(read),
+        };
+        marks.with_forms(|form| if form == Form::Set { Form::Passed } else { form })
+    }
+
+    /// Returns the marks of a term that has this value.
+    fn explain(&self, term: &Term, value: &Value) -> Marks {
+        let mut reads = term.descendants(false).filter_map(Term::as_read);
+        if reads.all(|read| self.marks_of(read).is_empty()) {
+            return Marks::default();
+        }
+        self.locate(term, value).unwrap_or_else(|| self.bound(term)).permitted(&Value::Null, value)
+    }
+
+    fn locate(&self, term: &Term, value: &Value) -> Option<Marks> {
+        budget::check_time().ok()?;
+        match &term.kind {
+            Kind::Constant => Some(Marks::default()),
+            Kind::Read(read) => Some(self.marks_of(read)),
+            Kind::Member { of, key } => self.locate_member(of, &self.evaluate(key)?),
+            Kind::List(items) => {
+                let values = value.as_array().filter(|values| values.len() == items.len())?;
+                let of_item = |(at, (item, value)): (usize, _)| self.explain(item, value).under(&at.to_string());
+                Some(items.iter().zip(values).enumerate().map(of_item).collect())
+            }
+            Kind::Map(entries) => {
+                let of_entry = |(key, member): &(Term, Term)| {
+                    let key = self.operand(key)?;
+                    let name = key.value.as_str()?;
+                    Some(Marks::from_iter([key.marks.as_key(name), self.explain(member, value.get(name)?).under(name)]))
+                };
+                entries.iter().map(of_entry).collect()
+            }
+            Kind::Choice(_) => {
+                let option = Some(self.chosen(term)).filter(|option| !std::ptr::eq(*option, term))?;
+                Some(self.explain(option, value))
+            }
+            Kind::Function { name, operands, .. } => {
+                let mut known = Vec::new();
+                for operand in operands.iter().filter_map(|operand| self.operand(operand)) {
+                    // A function such as `default` or `or` returns one of its operands.
+                    if operand.value == *value {
+                        return Some(operand.marks);
+                    }
+                    known.push(operand);
+                }
+                (known.len() == operands.len()).then(|| assembly::marks(name, known, value))
+            }
+        }
+    }
+
+    fn locate_member(&self, of: &Term, key: &Value) -> Option<Marks> {
+        if let (Some(read), Some(name)) = (of.as_read(), key.as_str().filter(|name| !name.is_empty())) {
+            return Some(self.marks_of(read).member(name));
+        }
+        let of = self.operand(of)?;
+        match (&of.value, key) {
+            (Value::Array(items), Value::Number(index)) => {
+                let index = index.as_i64()?;
+                let index = if index < 0 { index + i64::try_from(items.len()).ok()? } else { index };
+                Some(of.marks.member(&index.to_string()))
+            }
+            (Value::Array(_) | Value::Object(_), Value::String(name)) => Some(of.marks.member(name)),
+            _ => None,
+        }
+    }
+
+    /// Returns marks that cover any value of a term.
+    fn bound(&self, term: &Term) -> Marks {
+        let of_read = |term: &Term| {
+            let marks = self.marks_of(term.as_read()?);
+            let needs_value = marks.choosers().any(|(_, form)| form == Form::Passed);
+            Some(marks.computed(needs_value.then(|| self.evaluate(term)).flatten().as_ref()))
+        };
+        term.descendants(self.template.changes).filter_map(of_read).collect::<Marks>().computed(None)
+    }
+}

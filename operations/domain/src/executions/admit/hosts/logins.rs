@@ -1,0 +1,66 @@
+//! The check that every login passes. It reads the parameters as the runner gets them, whatever admission could foresee.
+
+use expr::params::FinalParameters;
+use model::{Execution, Host};
+
+use super::review::review;
+use crate::executions::basis::Basis;
+use crate::executions::basis::written_hosts::WrittenHosts;
+use crate::executions::wait::permits::host_locks;
+use crate::hosts::{self, HostsByName};
+use crate::services::catalog::Plan;
+use crate::{Denial, Result, Services};
+
+/// The only registered hosts that an attempt can log in to. Runners get their logins and keys from nothing else.
+#[derive(Debug)]
+pub struct PermittedHosts(HostsByName);
+
+impl PermittedHosts {
+    /// Fails unless an attempt may use all hosts that its parameters name, none is in maintenance, and it holds their locks.
+    pub async fn of_attempt(
+        services: &Services,
+        plan: &Plan,
+        execution: &Execution,
+        parameters: &FinalParameters,
+    ) -> Result<Self> {
+        // Only the tasks of a workflow log in.
+        if plan.is_workflow() || plan.host_parameters.is_empty() {
+            return Ok(Self(HostsByName::new()));
+        }
+        let selected = || execution.selection.iter().flat_map(|selection| &selection.hosts);
+        let mut found = if execution.external.is_some() {
+            // What an earlier attempt has started must still be stopped.
+            hosts::named(services, selected().map(|(name, _)| name.as_str()).collect()).await?
+        } else {
+            let written = WrittenHosts::of_final(plan, parameters);
+            let purpose = Basis::of(services, execution).await?.purpose;
+            let reviewed = Box::pin(review(services, purpose, execution, &written)).await?;
+            Box::pin(host_locks::require_held(services, execution, &written)).await?;
+            reviewed.hosts
+        };
+        // A login that has changed since the claim applies to later work.
+        let admitted = selected()
+            .filter_map(|(name, host)| Some((name.clone(), Host { login: host.login.clone(), ..found.remove(name)? })));
+        Ok(Self(admitted.collect()))
+    }
+
+    /// Permits the test of a login, which changes nothing. So it needs no lock, and is also for those who maintain the host.
+    pub async fn of_test(services: &Services, execution: &Execution, host: &Host) -> Result<Self> {
+        let user = execution.context.principal().unwrap_or(services.system_user());
+        if let Some(rights) = services.rbac.rights()
+            && !rights.can_use_host(user, host).await?
+            && !rights.can_maintain_host(user, host).await?
+        {
+            return Err(Denial::Host { user: user.to_string(), host: host.name.clone() }.into());
+        }
+        Ok(Self([(host.name.clone(), host.clone())].into()))
+    }
+
+    pub fn get(&self, name: &str) -> Option<&Host> {
+        self.0.get(name)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Host> {
+        self.0.values()
+    }
+}
