@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
+use expr::origin::{Read, Syntax};
 use regex::{Match, Regex};
 use serde_json::Value;
 
@@ -23,6 +24,25 @@ pub enum Notation {
     Plain,
     /// With `ctx`, `$` or `_`, as in Orquesta and Mistral.
     Context,
+}
+
+impl Notation {
+    pub const fn syntax(self) -> Syntax {
+        match self {
+            Self::Plain => Syntax::Jinja,
+            Self::Context => Syntax::Workflow,
+        }
+    }
+
+    /// Returns the variable that a read names.
+    pub fn variable(self, read: &Read) -> Option<&str> {
+        match (self, read.name.as_str()) {
+            (Self::Plain, name) => Some(name),
+            (Self::Context, "ctx" | "$" | "_") => read.path.first().map(String::as_str),
+            (Self::Context, "item") => Some(ITEM),
+            (Self::Context, _) => None,
+        }
+    }
 }
 
 /// Returns the expressions and statements of a text with their delimiters, without raw sections and comments.

@@ -2,17 +2,18 @@
 //!
 //! Such text starts in the events of rules and the commands of aliases. It is followed by name through the parameters of
 //! the pack's actions and the variables of its workflows, regardless of the order of tasks. Results aren't followed.
+//! Templates and commands are read by the same code as when they run.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
 
 use api::file_schemas::FileKind;
+use domain::access::caller_values::is_in_quotes;
+use expr::origin::{Insertion, Outline, outline};
 use model::runner::{Control, Shell, declared_control};
-use regex::Regex;
 use serde_json::Value;
 
 use super::calls::Call;
-use super::code::{self, Notation};
+use super::code::Notation;
 use super::findings::{Findings, Place};
 use super::known::Known;
 use super::report::Code;
@@ -42,28 +43,18 @@ impl Taint<'_> {
         Self { variables: [name.to_owned()].into(), notation, origin: "" }
     }
 
-    /// Returns the expressions of a text whose values are tainted and not quoted.
-    fn exposed<'t>(&self, text: &'t str) -> Vec<&'t str> {
-        static BINDING: LazyLock<Regex> = LazyLock::new(|| code::pattern(r"^\{%-? *(?:for|set) (.+?)(?: in |=)"));
-        let (mut exposed, mut locals) = (Vec::new(), BTreeSet::new());
-        let (mut quotes, mut end) = (Quotes::default(), 0);
-        for found in code::tags(text) {
-            let tag = found.as_str();
-            quotes.read(&text[end..found.start()]);
-            end = found.end();
-            let is_tainted = code::variables(tag, self.notation).iter().any(|name| self.variables.contains(name))
-                || code::variables(tag, Notation::Plain).iter().any(|name| locals.contains(name));
-            let is_quoted = (tag.contains("shell_quote") || tag.contains("shell_words")) && !quotes.are_open();
-            if !is_tainted || is_quoted || is_harmless(tag) {
-                continue;
-            }
-            if let Some(binding) = BINDING.captures(tag) {
-                locals.extend(code::variables(&binding[1], Notation::Plain));
-            } else if !tag.starts_with("{%") {
-                exposed.push(tag);
-            }
+    /// Returns the tags of a text that insert tainted text without quoting it.
+    fn exposed(&self, text: &str) -> Vec<Insertion> {
+        if !["{{", "<%"].iter().any(|start| text.contains(start)) {
+            return Vec::new();
         }
-        exposed
+        let Outline { text, insertions } = outline(text, self.notation.syntax());
+        let are_in_quotes = is_in_quotes(&text, insertions.iter().map(|insertion| insertion.position));
+        let is_exposed = |(insertion, is_in_quotes): &(Insertion, bool)| {
+            let mut variables = insertion.reads.iter().filter_map(|read| self.notation.variable(read));
+            (*is_in_quotes || !insertion.is_quoted) && variables.any(|name| self.variables.contains(name))
+        };
+        insertions.into_iter().zip(are_in_quotes).filter(is_exposed).map(|(insertion, _)| insertion).collect()
     }
 
     pub fn reaches(&self, value: &Value) -> bool {
@@ -86,14 +77,14 @@ impl Taint<'_> {
     }
 
     fn check_command(&self, command: &Value, place: &Place, findings: &mut Findings) {
-        for tag in self.exposed(command.as_str().unwrap_or_default()) {
-            let advice = match (tag.contains("shell_"), tag.starts_with("<%")) {
+        for Insertion { tag, is_quoted, .. } in self.exposed(command.as_str().unwrap_or_default()) {
+            let advice = match (is_quoted, tag.starts_with("<%")) {
                 (true, _) => "Remove the quotes around it, which undo its own",
                 (_, true) => "Wrap the value in shell_quote(), with no quotes around it",
                 _ => "Add \"| shell_quote\", with no quotes around it",
             };
             let message = format!("{tag} puts unquoted text from {} into a shell command. {advice}.", self.origin);
-            findings.warning(Code::ShellInjection, place.word(tag), message);
+            findings.warning(Code::ShellInjection, place.word(&tag), message);
         }
     }
 
@@ -119,46 +110,6 @@ impl Taint<'_> {
         let calls = workflow.calls.iter().take_while(|_| budget::check_time().is_ok());
         calls.flat_map(|call| self.follow(call, known, findings)).collect()
     }
-}
-
-/// The shell's quotes that are open in the current line.
-#[derive(Default)]
-struct Quotes {
-    open: Option<char>,
-    /// Set after a command substitution, in which quotes start anew.
-    is_unclear: bool,
-}
-
-impl Quotes {
-    fn read(&mut self, text: &str) {
-        let mut chars = text.chars().peekable();
-        while let Some(c) = chars.next() {
-            match (c, self.open) {
-                ('\n', _) => *self = Self::default(),
-                ('\\', None | Some('"')) => _ = chars.next(),
-                ('\'' | '"', None) => self.open = Some(c),
-                (_, Some(open)) if c == open => self.open = None,
-                (_, Some('"')) => self.is_unclear |= c == '`' || c == '$' && chars.peek() == Some(&'('),
-                _ => {}
-            }
-        }
-    }
-
-    const fn are_open(&self) -> bool {
-        self.open.is_some() && !self.is_unclear
-    }
-}
-
-/// Returns `true` if an expression yields a number, an encoded text, or one of its own literals.
-fn is_harmless(tag: &str) -> bool {
-    static HARMLESS: LazyLock<Regex> = LazyLock::new(|| {
-        code::pattern(concat!(
-            r"\| *(?:int|float|length|count|round|abs|urlencode)(?:\([^()]*\))? *-?..$|\.(?:len|count)\(\) *..$",
-            r"|^<% *(?:int|float|len|bool)\([^+]*\) *%>$|^\{\{-? *'' +if .* else +'' *-?\}\}$",
-            r"|^\{\{-? *'' +if +(?:not +)?[^ ]+ *-?\}\}$",
-        ))
-    });
-    HARMLESS.is_match(&code::without_strings(tag))
 }
 
 fn is_shell(action: &str, known: &Known) -> bool {
