@@ -6,6 +6,7 @@ mod defaults;
 mod every_parameter;
 mod exempt_schedules;
 mod failed_hosts;
+mod generated_commands;
 mod hosts;
 mod local_edits;
 mod steps;

@@ -28,9 +28,15 @@ async fn token_is_masked_and_stays_off_a_host_that_an_operator_chose() -> Result
     let Some(site) = Site::start(&[]).await? else { return Ok(()) };
     site.action("open", "remote-shell-cmd", "", json!({"cmd": fixed(PRINT_TOKEN), "hosts": {"default": "box"}}))?;
     site.workflow("flow", one_task("ops.open", json!({"hosts": "<% ctx(x) %>"})))?;
+    let mut found = one_task("ops.open", json!({"hosts": "<% task(find).result.stdout %>"}));
+    found["tasks"]["find"] = json!({"action": "ops.find", "next": [{"do": "t"}]});
+    site.workflow("found", found)?;
+    site.action("find", "local-shell-cmd", "", json!({"cmd": fixed("echo box")}))?;
+    site.write("ops/pack.yaml", e2e::repo::manifest("ops", "1.0.0", "untrusted_results: true\n"))?;
     site.write("ops.yaml", "{name: ops, packs: [ops], operators: [ana]}")?;
     site.st2("pack install ./ops")?;
     site.st2("team set ops.yaml")?;
+    assert_has(site.outcome(&site.ana, "ops.found", json!({"x": "unread"})).await?, "token:********");
     let chosen = format!("box:{}", site.sshd.port);
     for (action, parameter) in [("ops.open", "hosts"), ("ops.flow", "x")] {
         assert_has(site.outcome(&site.ana, action, json!({parameter: chosen})).await?, "token:none");

@@ -68,3 +68,32 @@ async fn shared_playbook_prints_no_file_of_the_node() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn result_of_a_callers_input_is_refused_unless_the_author_permits_that_input() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    let cmd = fixed("echo {{ x | shell_quote }} | tr _ ';'");
+    site.action("decode", "local-shell-cmd", "", json!({"cmd": cmd, "x": {"type": "string"}}))?;
+    site.action(
+        "listed",
+        "local-shell-cmd",
+        "",
+        json!({"cmd": cmd, "x": {"type": "string", "pattern": "^[a-z_ ]+$"}}),
+    )?;
+    for first in ["decode", "listed"] {
+        let mut flow = one_task("core.local", json!({"cmd": "echo <% task(first).result.stdout %>"}));
+        flow["tasks"]["first"] =
+            json!({"action": format!("ops.{first}"), "input": {"x": "<% ctx(x) %>"}, "next": [{"do": "t"}]});
+        site.workflow(&format!("after_{first}"), flow)?;
+    }
+    site.st2("pack install ./ops")?;
+    for (action, value, expected) in [
+        ("ops.after_decode", "a_echo b", "computed from the caller's input"),
+        ("ops.after_decode", "a b", "\"stdout\":\"a b\""),
+        ("ops.after_listed", "a_echo b", "\"stdout\":\"a\\nb\""),
+    ] {
+        site.share(action).await?;
+        assert_has(site.outcome(&site.ana, action, json!({"x": value})).await?, expected);
+    }
+    Ok(())
+}

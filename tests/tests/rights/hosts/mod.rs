@@ -2,6 +2,7 @@
 
 mod access;
 mod keys;
+mod origins;
 mod sources;
 mod waiting;
 
