@@ -9,14 +9,14 @@ use e2e::repo::manifest;
 use futures::{StreamExt, TryStreamExt, stream};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{RngExt, SeedableRng};
+use rand::{Rng, SeedableRng};
 use serde_json::{Value, json};
 use test_support::quick_or_full;
 
 use super::{Site, fixed, one_task};
 
 const SEED: u64 = 113;
-const VALUES_PER_COMMAND: usize = 10;
+const RANDOM_VALUES_PER_COMMAND: usize = 6;
 
 /// Writes each of its arguments to the file of the run.
 const PRINTER: &str = "#!/bin/sh\nprintf '%s\\036' \"$@\" >>\"$LOG\"\n";
@@ -53,6 +53,10 @@ const PIECES: [&str; 32] = [
     "a", "web-1", "Müller", "v", "1.2", "/srv/app", "*", "-1day", "-f", "--force", ",", " ", "=", "|", ";", "&", "'",
     "\"", "\\", "#", "$", "(", ")", "\n", "<", "{", "}", "; ran", ";RAN", "$(ran)", "`ran`", "';ran;'",
 ];
+
+/// Every command also gets one of each group, which some expressions and places turn into an option or code.
+const AIMED: [&[&str]; 3] =
+    [&["-f", "--force"], &["v-f", "a,-f", " -f", "a -f"], &["a;ran", "a';RAN;'", "a$(ran)", "a\";ran;\""]];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Meaning {
@@ -221,13 +225,16 @@ async fn code_and_options_are_refused_and_single_arguments_are_accepted() -> Res
     let mut cases = Vec::new();
     for command in &commands {
         site.share(&format!("ops.{}", command.action)).await?;
-        while cases.len() % VALUES_PER_COMMAND != 0
-            || cases.last().is_none_or(|(last, _)| !std::ptr::eq(*last, command))
-        {
-            let value: String = (0..random.random_range(1..4)).map(|_| *PIECES.choose(&mut random).unwrap()).collect();
-            // A request evaluates the templates in its own parameters.
-            cases.extend((!["{{", "{#"].iter().any(|start| value.contains(start))).then_some((command, value)));
-        }
+        cases.extend(AIMED.map(|group| (command, group.choose(&mut random).unwrap().to_string())));
+        let value = || (0..random.random_range(1..4)).map(|_| *PIECES.choose(&mut random).unwrap()).collect();
+        // A request evaluates the templates in its own parameters.
+        let is_plain = |value: &String| !value.contains("{{") && !value.contains("{#");
+        cases.extend(
+            std::iter::repeat_with(value)
+                .filter(is_plain)
+                .take(RANDOM_VALUES_PER_COMMAND)
+                .map(|value| (command, value)),
+        );
     }
 
     let trials = stream::iter(cases.into_iter().enumerate())

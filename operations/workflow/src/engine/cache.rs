@@ -101,7 +101,8 @@ mod tests {
 
     fn instance(id: Id) -> Box<dyn WorkflowInstance> {
         let begin = Begin {
-            untrusted: Default::default(),
+            untrusted: [].into(),
+            marks: Default::default(),
             has_limited_authors: false,
             requires_keys: false,
             id,

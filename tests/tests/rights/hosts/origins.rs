@@ -33,7 +33,7 @@ async fn host_from_a_users_input_needs_that_users_right() -> Result<()> {
         json!({"parameters": {"x": {"type": "array", "format": "host"}}, "steps": [on_each(&fleet, "{{ x }}")]}),
     )?;
     fleet.steps("lower", json!({"parameters": text, "steps": [on_each(&fleet, "{{ x | lower }}")]}))?;
-    fleet.steps("number", json!({"parameters": text, "steps": [on_each(&fleet, "host:web{{ x }}")]}))?;
+    fleet.steps("number", json!({"parameters": text, "steps": [on_each(&fleet, json!(["host:web{{ x }}"]))]}))?;
     fleet.steps("result", json!({"parameters": text, "steps": [echo, listed]}))?;
     fleet.steps("upload", json!({"parameters": {"x": {"type": "file"}}, "steps": [read, listed]}))?;
     fleet.steps(
@@ -100,7 +100,7 @@ async fn authors_host_needs_no_right_of_the_caller() -> Result<()> {
     )?;
     fleet.steps("beside", json!({"parameters": text, "steps": [on_each(&fleet, json!(["host:web2", "{{ x }}"]))]}))?;
     let name = json!({"x": {"type": "string", "pattern": "^web[0-9]$"}});
-    fleet.steps("name", json!({"parameters": name, "steps": [on_each(&fleet, "host:{{ x }}")]}))?;
+    fleet.steps("name", json!({"parameters": name, "steps": [on_each(&fleet, json!(["host:{{ x }}"]))]}))?;
     fleet.steps("whole", json!({"parameters": pattern, "steps": [on_each(&fleet, "{{ x }}")]}))?;
     fleet.st2("pack install ./ops")?;
     for (action, value, reached) in [("ops.name", "web2", "2"), ("ops.whole", "host:web2", "")] {
