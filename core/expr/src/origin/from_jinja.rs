@@ -6,7 +6,7 @@ use minijinja::machinery::ast::{BinOpKind, CallArg, CompareOpKind, Expr, ForLoop
 use minijinja::value::ValueKind;
 use serde_json::Value;
 
-use super::term::{Code, Kind, MAX_DEPTH, Statement, Template, Term};
+use super::term::{Code, Kind, MAX_DEPTH, Macro, Statement, Template, Term};
 use crate::jinja::compiled::check_size;
 use crate::jinja::tokens::{self, tokens};
 use crate::jinja::{dialect, engine, mutable, tree};
@@ -74,6 +74,24 @@ impl Converter<'_> {
             Stmt::Set(set) if matches!(set.target, Expr::Var(_)) => {
                 Statement::Set { name: tree::targets(&set.target).concat(), value: self.term(&set.expr) }
             }
+            Stmt::SetBlock(block) if matches!(block.target, Expr::Var(_)) && block.filter.is_none() => {
+                Statement::Capture { name: tree::targets(&block.target).concat(), body: self.statements(&block.body) }
+            }
+            Stmt::WithBlock(block) if block.assignments.iter().all(|(target, _)| matches!(target, Expr::Var(_))) => {
+                let set = |(target, value): &(_, _)| Statement::Set {
+                    name: tree::targets(target).concat(),
+                    value: self.term(value),
+                };
+                let mut body = Vec::from_iter(block.assignments.iter().map(set));
+                body.extend(self.statements(&block.body));
+                Statement::Scope(body)
+            }
+            Stmt::Macro(declared) => Statement::Macro(Macro {
+                name: declared.name.to_owned(),
+                parameters: declared.args.iter().flat_map(tree::targets).map(str::to_owned).collect(),
+                defaults: declared.defaults.iter().map(|default| self.term(default)).collect(),
+                body: self.statements(&declared.body),
+            }),
             other => {
                 let (inner, first, second) = tree::contents(other);
                 let terms = tree::expressions(other).into_iter().chain(inner).map(|expr| self.term(expr)).collect();

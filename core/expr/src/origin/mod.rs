@@ -10,6 +10,7 @@ mod from_yaql;
 mod outline;
 mod parameters;
 mod parsing;
+mod statements;
 mod term;
 #[cfg(test)]
 mod tests;

@@ -1,9 +1,9 @@
-//! What can be said about a template without its data.
+//! The view of a template without its data, for validation.
 
 use std::collections::BTreeMap;
 
 use super::Syntax;
-use super::term::{Kind, Read, Statement, Template, Term};
+use super::term::{Kind, Macro, Read, Statement, Template, Term};
 
 const QUOTING: [&str; 2] = ["shell_quote", "shell_words"];
 /// Functions that return a number, a truth value or an encoded text.
@@ -63,7 +63,10 @@ impl Walk {
                     self.visit(body);
                 }
                 Statement::Set { name, value } => self.bind(name, value),
-                Statement::Other { body, .. } => self.visit(body),
+                Statement::Capture { body, .. }
+                | Statement::Scope(body)
+                | Statement::Macro(Macro { body, .. })
+                | Statement::Other { body, .. } => self.visit(body),
             }
         }
     }

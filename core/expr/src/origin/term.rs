@@ -256,11 +256,28 @@ pub(super) enum Statement {
         name: String,
         value: Term,
     },
-    /// A statement whose output can't be located, such as a macro.
+    /// `{% set name %}…{% endset %}`.
+    Capture {
+        name: String,
+        body: Vec<Statement>,
+    },
+    /// A block whose variables end with it.
+    Scope(Vec<Statement>),
+    Macro(Macro),
+    /// A statement whose output can't be located, such as a `filter` block.
     Other {
         terms: Vec<Term>,
         body: Vec<Statement>,
     },
+}
+
+#[derive(Debug)]
+pub(super) struct Macro {
+    pub name: String,
+    pub parameters: Vec<String>,
+    /// Those of the last parameters.
+    pub defaults: Vec<Term>,
+    pub body: Vec<Statement>,
 }
 
 #[derive(Debug, Default)]
@@ -289,7 +306,8 @@ impl Template {
                     found.push(items);
                     open.extend(body);
                 }
-                Statement::Other { terms, body } => {
+                Statement::Capture { body, .. } | Statement::Scope(body) => open.extend(body),
+                Statement::Other { terms, body } | Statement::Macro(Macro { defaults: terms, body, .. }) => {
                     found.extend(terms);
                     open.extend(body);
                 }

@@ -3,14 +3,13 @@
 //! The parts of the template are evaluated again, one by one. Their marks count only if the parts make up the actual
 //! result. Wherever that fails, the whole value is marked as computed from everything that its terms read.
 
-use std::collections::BTreeMap;
-
 use budget::Budget;
 use model::Object;
 use model::origin::{Composition, Form, Marks};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::assembly::{self, Operand};
+use super::statements::Locals;
 use super::term::{Code, Kind, Read, Statement, Template, Term};
 use crate::yaql;
 
@@ -55,91 +54,30 @@ impl Template {
     }
 }
 
-struct Tracer<'a> {
+pub(super) struct Tracer<'a> {
     template: &'a Template,
     inputs: &'a dyn Inputs,
-    /// The variables that `set` and `for` have bound.
-    locals: Object,
-    local_marks: BTreeMap<String, Marks>,
+    pub locals: Locals<'a>,
 }
 
 impl<'a> Tracer<'a> {
     fn new(template: &'a Template, inputs: &'a dyn Inputs) -> Self {
-        Self { template, inputs, locals: Object::new(), local_marks: BTreeMap::new() }
+        Self { template, inputs, locals: Locals::default() }
     }
 
-    fn run(&mut self, statements: &[Statement], output: &mut Composition) -> Option<()> {
-        for statement in statements {
-            budget::check_time().ok()?;
-            match statement {
-                Statement::Text(text) => output.push_text(text, &Marks::default()),
-                Statement::Print { term, .. } => {
-                    let printed = self.operand(self.chosen(term))?;
-                    output.push(&printed.value, &printed.marks);
-                }
-                Statement::If { condition, then, otherwise } => {
-                    let holds = pycompat::is_truthy(&self.evaluate(condition)?);
-                    self.run(if holds { then } else { otherwise }, output)?;
-                }
-                Statement::For { names, items, body } => self.run_loop(names, items, body, output)?,
-                Statement::Set { name, value } => {
-                    let Operand { value, marks, .. } = self.operand(self.chosen(value))?;
-                    self.bind(name, value, marks);
-                }
-                Statement::Other { .. } => return None,
-            }
-        }
-        Some(())
-    }
-
-    fn run_loop(&mut self, names: &[String], list: &Term, body: &[Statement], output: &mut Composition) -> Option<()> {
-        let Operand { value, mut marks, .. } = self.operand(list)?;
-        let items = match value {
-            Value::Array(items) => items,
-            Value::Object(ref fields) => {
-                marks = marks.computed(Some(&value));
-                fields.keys().map(|key| key.as_str().into()).collect()
-            }
-            _ => return None,
-        };
-        let outer = (self.locals.clone(), self.local_marks.clone());
-        let length = items.len();
-        for (index, item) in items.into_iter().enumerate() {
-            let marks = marks.member(&index.to_string());
-            if let [name] = names {
-                self.bind(name, item, marks);
-            } else {
-                for (at, name) in names.iter().enumerate() {
-                    self.bind(name, item.get(at)?.clone(), marks.member(&at.to_string()));
-                }
-            }
-            let state = json!({
-                "index": index + 1, "index0": index, "first": index == 0, "last": index + 1 == length, "length": length,
-            });
-            self.bind("loop", state, Marks::default());
-            self.run(body, output)?;
-            self.locals.clone_from(&outer.0);
-            self.local_marks.clone_from(&outer.1);
-        }
-        Some(())
-    }
-
-    fn bind(&mut self, name: &str, value: Value, marks: Marks) {
-        self.locals.insert(name.to_owned(), value);
-        self.local_marks.insert(name.to_owned(), marks);
-    }
-
-    fn evaluate(&self, term: &Term) -> Option<Value> {
+    pub fn evaluate(&self, term: &Term) -> Option<Value> {
         match &term.code {
             Code::Value(value) => Some(value.clone()),
-            Code::Jinja(range) => self.inputs.evaluate_jinja(self.template.code.get(range.clone())?, &self.locals),
+            Code::Jinja(range) => {
+                self.inputs.evaluate_jinja(self.template.code.get(range.clone())?, &self.locals.values)
+            }
             Code::Yaql(expression) => self.inputs.evaluate_yaql(expression),
             Code::None => None,
         }
     }
 
     /// Returns the option that a choice takes, or else the term itself. A choice without `else` has no value by itself.
-    fn chosen<'t>(&self, term: &'t Term) -> &'t Term {
+    pub fn chosen<'t>(&self, term: &'t Term) -> &'t Term {
         let Kind::Choice(options) = &term.kind else { return term };
         for (condition, option) in options {
             match self.evaluate(condition) {
@@ -151,13 +89,13 @@ impl<'a> Tracer<'a> {
         term
     }
 
-    fn operand<'t>(&self, term: &'t Term) -> Option<Operand<'t>> {
+    pub fn operand<'t>(&self, term: &'t Term) -> Option<Operand<'t>> {
         let value = self.evaluate(term)?;
         Some(Operand { marks: self.explain(term, &value), value, label: term.label.as_deref() })
     }
 
     fn marks_of(&self, read: &Read) -> Marks {
-        let marks = match self.local_marks.get(&read.name) {
+        let marks = match self.locals.marks.get(&read.name) {
             Some(local) => local.clone().at(&read.path),
             None => self.inputs.marks(read),
         };
@@ -196,6 +134,9 @@ impl<'a> Tracer<'a> {
                 let option = Some(self.chosen(term)).filter(|option| !std::ptr::eq(*option, term))?;
                 Some(self.explain(option, value))
             }
+            Kind::Function { name, operands, .. } if matches!(name.as_str(), "map" | "select") => {
+                self.locate_items(operands, value.as_array()?)
+            }
             Kind::Function { name, operands, .. } => {
                 let mut known = Vec::new();
                 for operand in operands.iter().filter_map(|operand| self.operand(operand)) {
@@ -208,6 +149,16 @@ impl<'a> Tracer<'a> {
                 (known.len() == operands.len()).then(|| assembly::marks(name, known, value))
             }
         }
+    }
+
+    /// Returns the marks of a list that has a result for each item of the first operand.
+    fn locate_items(&self, operands: &[Term], results: &[Value]) -> Option<Marks> {
+        let (list, others) = operands.split_first()?;
+        let list = self.operand(list).filter(|_| others.iter().all(|other| self.bound(other).is_empty()))?;
+        let items = list.value.as_array().filter(|items| items.len() == results.len())?;
+        let of_item =
+            |(at, item): (usize, _)| list.marks.member(&at.to_string()).computed(Some(item)).under(&at.to_string());
+        Some(items.iter().enumerate().map(of_item).collect::<Marks>().bounded(None))
     }
 
     fn locate_member(&self, of: &Term, key: &Value) -> Option<Marks> {

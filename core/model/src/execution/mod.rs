@@ -82,7 +82,7 @@ pub struct Execution {
     #[serde(default, skip_serializing_if = "is_default")]
     pub untrusted: UntrustedText,
     pub marks: Option<Box<crate::origin::ExecutionMarks>>,
-    /// What releases before 0.6.0 read and write instead of `marks`.
+    /// The record that releases before 0.6.0 read and write instead of `marks`.
     pub restricted: Option<Box<restricted::RestrictedInput>>,
     /// The user who had a schedule run now. It runs as its rule does, but approvals count that user as a requester.
     pub started_by: Option<String>,

@@ -22,7 +22,7 @@ pub enum Chooser {
     Restricted(OwnedPrincipal),
     /// A user whom roles limit. They need the right to each registered host that the part names.
     Limited(OwnedPrincipal),
-    /// Whoever wrote the request that is being admitted, as opposed to the author of its action. It is never stored.
+    /// The writer of the request that is being admitted, as opposed to the author of its action. It is never stored.
     Request,
     /// One of the callers of a workflow that a release before 0.6.0 may have run.
     Unrecorded,
