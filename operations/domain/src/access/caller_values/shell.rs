@@ -173,11 +173,12 @@ impl<'a> Scanner<'a> {
             }
             (Bare | Comment, '\n') => (self.context, is_active) = (self.document.map_or(Bare, |(_, body)| body), true),
             (SingleQuotes, '\'') | (DoubleQuotes, '"') => self.context = Bare,
+            (SingleQuotes, '\\') if self.has_escapes => self.is_escaped = true,
             (SingleQuotes | Comment | Document { is_literal: true }, _) => {}
             (_, '\\') => self.is_escaped = true,
             (Bare, '\'') => {
                 self.context = SingleQuotes;
-                self.has_escapes = before.ends_with('$');
+                self.has_escapes = shell == Shell::Posix && before.ends_with('$') && !before.ends_with("\\$");
             }
             (Bare, '"') => self.context = DoubleQuotes,
             (Bare, '#') if self.word_start.is_none() => (self.context, is_active) = (Comment, true),

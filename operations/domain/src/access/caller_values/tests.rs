@@ -79,6 +79,8 @@ fn only_the_callers_own_syntax_counts() {
         (POSIX, "echo $(( QUOTED ))", "a[$(id)]", code),
         (POSIX, "echo 'RAW'", r"it'\''s", None),
         (POSIX, "echo RAW", "5$", None),
+        (POSIX, r"echo $'a\'b' QUOTED", "a b;", None),
+        (POSIX, "echo $'RAW'", r"a\x2d", code),
         (POSIX, "cat <<END\nRAW\nid\nEND", "END", code),
         (POSIX, "ls | cut -d QUOTED -f1", "|", None),
         (POSIX, "cat <<'END'\nRAW\nEND", "it's $5;\n-x", None),

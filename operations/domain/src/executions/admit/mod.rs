@@ -18,7 +18,7 @@
 //!
 //! Work of a team [acts as that team](acting_team), whoever asks for it.
 //!
-//! What users whom roles limit have chosen is [marked](marking). The parts of those who may only run an action
+//! The parts that users whom roles limit have chosen are [marked](marking). The parts of those who may only run an action
 //! [stay values](values).
 //!
 //! Selectors become lists of registered [`hosts`].

@@ -4,6 +4,7 @@ use expr::params::{FinalParameters, has_template};
 use model::Execution;
 use model::origin::{Chooser, ExecutionMarks, Form, Marks};
 use model::runner::{Control, Shell};
+use model::schema::Passing;
 
 use crate::access::caller_values::{is_checked, misuse};
 use crate::services::catalog::Plan;
@@ -32,6 +33,7 @@ pub(crate) fn require_values(plan: &Plan, execution: &Execution, parameters: &Fi
         let control = plan.action.control(name);
         let readings = match control {
             _ if is_declared => &[],
+            Control::Argument if follows_end_of_options(plan, parameters, name) => &[],
             Control::Command(_) if is_raw => &[Shell::Posix, Shell::Cmd, Shell::PowerShell].map(Control::Command)[..],
             _ => &[control],
         };
@@ -46,4 +48,14 @@ pub(crate) fn require_values(plan: &Plan, execution: &Execution, parameters: &Fi
         .into());
     }
     Ok(())
+}
+
+/// Returns `true` if the author passes `--` to a script before this positional argument.
+fn follows_end_of_options(plan: &Plan, parameters: &FinalParameters, argument: &str) -> bool {
+    let position = |name: &str| match plan.action.parameters.get(name).and_then(Passing::from_schema) {
+        Some(Passing::Position(at)) => Some(at),
+        _ => None,
+    };
+    let ends = parameters.action.iter().filter(|(name, value)| *value == "--" && !parameters.marks.contains_key(*name));
+    ends.filter_map(|(name, _)| position(name)).any(|end| Some(end) < position(argument))
 }
