@@ -7,11 +7,12 @@ pub mod trust;
 
 use std::collections::BTreeMap;
 
+use model::host::selector::{HostItem, Selector};
 use model::{Host, Versioned};
 use store::{Batch, Condition, Query, StoreExt};
 
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
-use crate::{Missing, Result, Services};
+use crate::{DomainError, Missing, Result, Services};
 
 /// Number of names in one query.
 const NAMES_PER_QUERY: usize = 500;
@@ -38,6 +39,21 @@ pub async fn named(services: &Services, names: Vec<&str>) -> Result<HostsByName>
 
 pub async fn in_group(services: &Services, group: &str) -> Result<HostsByName> {
     find(services, Query::filter(Condition::Has("groups", group.to_owned()))).await
+}
+
+/// Returns `true` if a list names a registered host, or a group that has one.
+pub async fn is_any_known(services: &Services, list: &str) -> Result<bool> {
+    for group in lists::groups_in(list).map_err(DomainError::Invalid)? {
+        let members = Query::filter(Condition::Has("groups", group.to_owned()));
+        if services.store.find_first::<Host>(&members).await?.is_some() {
+            return Ok(true);
+        }
+    }
+    let names = HostItem::split(list).filter_map(|item| match item {
+        HostItem::Included(Selector::Host(name)) | HostItem::Excluded(Selector::Host(name)) => Some(name),
+        _ => None,
+    });
+    Ok(!named(services, names.collect()).await?.is_empty())
 }
 
 /// Changes a host with a compare-and-set, and returns it. The caller publishes a change that caches depend on.

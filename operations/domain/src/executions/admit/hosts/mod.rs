@@ -27,6 +27,7 @@ use super::{ExecutionRequest, Origin, ParameterSource};
 use crate::executions::basis::written_hosts::{WrittenHosts, WrittenList};
 use crate::executions::record::hosts::set_selection;
 use crate::executions::record::secrets::ExecutionSecrets;
+use crate::executions::wait::permits::host_locks;
 use crate::rendering::authorship::author_of_action;
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::secrets::masking::{Masker, SecretTexts};
@@ -99,10 +100,9 @@ impl HostRequest {
                 checks::require_lock_use(services, execution, &users, name, &host).await?;
             }
             let has_typo = has_hosts && HostItem::split(&list.text).any(crate::hosts::lists::is_misspelled);
-            // Without registered hosts, such a text means what its workflow makes of it.
             if plan.takes_selectors(name)
                 && (has_selector(&list.text) || has_typo)
-                && (has_hosts || !plan.is_workflow())
+                && !is_label(services, plan, execution, &list.text).await?
             {
                 selecting.push((name, list));
             }
@@ -143,6 +143,19 @@ impl HostRequest {
         let users = if is_fixed(list) { author_of_action(services, &plan.action).await? } else { self.writers.clone() };
         Ok(BTreeSet::from_iter(users))
     }
+}
+
+/// Returns `true` if a workflow's list only looks like selectors, and means what the workflow makes of it. Steps and the
+/// lock policy are as new as selectors, so an unknown name is a mistake there.
+async fn is_label(services: &Services, plan: &Plan, execution: &Execution, list: &str) -> Result<bool> {
+    if !plan.is_workflow() {
+        return Ok(false);
+    }
+    if !services.catalog.hosts().await?.has_hosts {
+        return Ok(true);
+    }
+    let expects_selectors = plan.action.has_steps() || host_locks::is_locking(services, execution).await?;
+    Ok(!expects_selectors && !crate::hosts::is_any_known(services, list).await?)
 }
 
 /// Returns `true` if the action's author has chosen all hosts of a list.
