@@ -7,12 +7,14 @@ import os
 import sys
 from fnmatch import fnmatchcase
 from pathlib import Path
+from typing import NoReturn
 
 from . import recordings
-from .comparison import EXCEPTIONS, problems, promised, read_changes, recording_problems
-from .families import all_usages
+from .comparison import EXCEPTIONS, InvalidExceptionsError, problems, promised, read_changes, recording_problems
+from .families import InvalidUsageError, all_usages
 from .releases import releases
 from .runner import missing_requirement, run_usages, version_of
+from .upgrade_notes import UPGRADE_NOTES
 from .usage import Usage, one_in
 
 # The sample has the essential usages, and one in this many of the others.
@@ -20,7 +22,10 @@ SAMPLE_DIVISOR = 8
 
 
 def select(patterns: list[str]) -> list[Usage]:
-    usages = all_usages()
+    try:
+        usages = all_usages()
+    except InvalidUsageError as error:
+        sys.exit(str(error))
     chosen = {} if patterns else usages
     for pattern in patterns:
         found = {name: usage for name, usage in usages.items() if fnmatchcase(name, pattern) or fnmatchcase(name, f"{pattern}/*")}
@@ -47,15 +52,24 @@ def record(programs: Path, usages: list[Usage], is_missing_only: bool) -> None:
         sys.exit("\n".join(incomplete))
 
 
+def reject(found: list[str]) -> NoReturn:
+    count = "1 problem" if len(found) == 1 else f"{len(found)} problems"
+    sys.exit("\n".join([*found, f"The check found {count}. See tests/usages/README.md."]))
+
+
 def check(programs: Path, usages: list[Usage]) -> None:
-    known, recorded, changes = all_usages(), recordings.read(), read_changes(EXCEPTIONS.read_text())
+    try:
+        changes = read_changes(EXCEPTIONS.read_text(), UPGRADE_NOTES.read_text())
+    except InvalidExceptionsError as error:
+        reject(str(error).splitlines())
+    known, recorded = all_usages(), recordings.read()
     names = {usage.name for usage in usages}
     names |= {change.unchanged for change in changes if any(change.affects(name, recorded) for name in names)}
     protected = [usage for name, usage in known.items() if name in names and (usage.must_work or promised(recorded, name))]
     required = {usage.name for usage in protected if usage.must_work}
     results = run_usages(programs, protected)
     if found := [*recording_problems(known, recorded, releases()), *problems(results, recorded, changes, required)]:
-        sys.exit("\n".join([*found, f"{len(found)} problems in {len(results)} usages. See tests/usages/README.md."]))
+        reject(found)
     excepted = sum(any(change.affects(name, recorded) for change in changes) for name in results)
     print(f"{len(results) - excepted} usages are unchanged, and {excepted} have changed as {EXCEPTIONS.name} says.")
     print(f"{len(names) - len(results)} didn't run, because they work on no release.")

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import configparser
+import re
 from collections.abc import Collection, Iterator
-from configparser import ConfigParser
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -11,11 +12,21 @@ from pathlib import Path
 from timeouts import accepts_any_timeout
 
 from .recordings import Recordings, family
-from .usage import Observation
+from .upgrade_notes import UPGRADE_NOTES, sections_with
+from .usage import Observation, is_at_least
 
 EXCEPTIONS = Path(__file__).with_name("exceptions.ini")
-REQUIRED_KEYS = {"usages", "releases", "old", "unchanged"}
-CHANGED_DEFAULTS = ("summaries of mail", "incidents by key", "what a freeze holds", "the least permissions of new packs")
+REQUIRED_KEYS = {"usages", "releases", "old", "noted", "unchanged"}
+OTHER_KEYS = {"new", "wrong because", "changed default"}
+# The defaults that 0.5.0 changed on purpose, with the families in which they show.
+CHANGED_DEFAULTS = {
+    "summaries of mail": ["routes"],
+    "incidents by key": ["routes"],
+    "what a freeze holds": ["policies"],
+    "the least permissions of new packs": ["operators"],
+}
+# The least length of a reason, and of a quotation.
+MIN_WORDS = 5
 
 
 @dataclass(frozen=True)
@@ -38,21 +49,76 @@ class Change:
         return any(self.covers(usage, release, result) for release, result in promised(recordings, usage).items())
 
 
-def read_changes(text: str) -> list[Change]:
-    parser = ConfigParser(interpolation=None)
-    parser.read_string(text)
-    changes = []
-    for title in parser.sections():
-        entry = {key: value.strip() for key, value in parser[title].items() if value.strip()}
-        if set(entry) - {"new"} not in (REQUIRED_KEYS | {"wrong because"}, REQUIRED_KEYS | {"changed default"}):
-            raise ValueError(f"[{title}] must have {sorted(REQUIRED_KEYS)}, and either `wrong because` or `changed default`")
-        if entry.get("changed default") not in (None, *CHANGED_DEFAULTS):
-            raise ValueError(f"[{title}]: the only changed defaults are {CHANGED_DEFAULTS}")
-        old, new = ([line for line in entry.get(key, "").splitlines() if line] for key in ("old", "new"))
-        if any(map(accepts_any_timeout, new)):
-            raise ValueError(f"[{title}] accepts any timeout")
-        changes.append(Change(title, entry["usages"].split(), entry["releases"].split(), old, new, entry["unchanged"]))
-    return changes
+class InvalidExceptionsError(ValueError):
+    """Its message has a line for each mistake."""
+
+
+def entry_problems(entry: dict[str, str], notes: str) -> Iterator[str]:
+    """Checks what an exception says, apart from its results."""
+    yield from (f"`{key}` is missing" for key in sorted(REQUIRED_KEYS - set(entry)))
+    yield from (f"unknown key `{key}`" for key in sorted(set(entry) - REQUIRED_KEYS - OTHER_KEYS))
+    reason, default = entry.get("wrong because"), entry.get("changed default")
+    if (reason is None) == (default is None):
+        yield "it needs either `wrong because` or `changed default`"
+    if reason and not (len(reason.split()) >= MIN_WORDS and reason.endswith(".")):
+        yield f"`wrong because` must be a whole sentence, with at least {MIN_WORDS} words and a period"
+    if default in CHANGED_DEFAULTS:
+        for pattern in entry.get("usages", "").split():
+            if family(pattern) not in CHANGED_DEFAULTS[default]:
+                yield f"`{default}` concerns only {' and '.join(CHANGED_DEFAULTS[default])}, not {pattern}"
+    elif default:
+        yield f"the only changed defaults are: {'; '.join(CHANGED_DEFAULTS)}"
+    if any(map(accepts_any_timeout, lines(entry, "new"))):
+        yield "`new` accepts any timeout"
+    releases = entry.get("releases", "").split()
+    if not all(re.fullmatch(r"\d+\.\d+\.\d+", release) for release in releases):
+        yield "`releases` must be versions such as 0.5.0, with spaces between them"
+    elif "noted" in entry:
+        yield from note_problems(entry["noted"], releases, default is not None, notes)
+
+
+def note_problems(quotation: str, releases: list[str], is_default: bool, notes: str) -> Iterator[str]:
+    sections = sections_with(quotation, notes)
+    later = [section for section in sections if not any(is_at_least(release, section.release) for release in releases)]
+    if len(quotation.split()) < MIN_WORDS:
+        yield f"`noted` must quote at least {MIN_WORDS} words"
+    elif not sections:
+        yield f"`noted` doesn't occur in {UPGRADE_NOTES.name}"
+    elif not later:
+        yield f"`noted` must be in the notes of a release after {' and '.join(releases)}"
+    elif not any(section.is_about_defaults == is_default for section in later):
+        yield f"`noted` must be among the {'changed defaults' if is_default else 'corrections'} in {UPGRADE_NOTES.name}"
+
+
+def lines(entry: dict[str, str], key: str) -> list[str]:
+    return [line for line in entry.get(key, "").splitlines() if line]
+
+
+def read_changes(text: str, notes: str) -> list[Change]:
+    """`notes` is the text of the upgrade notes."""
+    parser = configparser.ConfigParser(interpolation=None)
+    try:
+        parser.read_string(text, EXCEPTIONS.name)
+    except configparser.Error as error:
+        raise InvalidExceptionsError(" ".join(str(error).split())) from error
+    entries = {
+        title: {key: value.strip() for key, value in parser[title].items() if value.strip()} for title in parser.sections()
+    }
+    if found := [
+        f"exception [{title}]: {problem}" for title, entry in entries.items() for problem in entry_problems(entry, notes)
+    ]:
+        raise InvalidExceptionsError("\n".join(found))
+    return [
+        Change(
+            title,
+            entry["usages"].split(),
+            entry["releases"].split(),
+            lines(entry, "old"),
+            lines(entry, "new"),
+            entry["unchanged"],
+        )
+        for title, entry in entries.items()
+    ]
 
 
 def promised(recordings: Recordings, usage: str) -> dict[str, str]:
@@ -87,6 +153,20 @@ def failures(results: dict[str, Observation], recordings: Recordings, required: 
             yield f"broken: {usage}\n  no recorded release can do this, but it must work\n  today: {today.text}"
 
 
+def neighbour_problems(change: Change, results: dict[str, Observation], recordings: Recordings) -> Iterator[str]:
+    if change.unchanged not in recordings:
+        yield f"the neighbour is an unknown usage: {change.unchanged}"
+        return
+    if family(change.unchanged) not in map(family, change.patterns):
+        yield f"the neighbour must be of the same family: {change.unchanged}"
+    for release in change.releases:
+        recorded = promised(recordings, change.unchanged).get(release)
+        if recorded is None:
+            yield f"the neighbour doesn't work on {release}: {change.unchanged}"
+        elif change.unchanged in results and results[change.unchanged].text != recorded:
+            yield f"the neighbour has changed since {release}: {change.unchanged}"
+
+
 def change_problems(
     change: Change, results: dict[str, Observation], recordings: Recordings, changes: list[Change]
 ) -> Iterator[str]:
@@ -97,14 +177,7 @@ def change_problems(
         for release in change.releases:
             if not any(fnmatchcase(usage, pattern) and release == other for usage, other, _ in covered):
                 yield f"stale: no usage {pattern} has the old result on {release}"
-    if family(change.unchanged) not in map(family, change.patterns):
-        yield f"the neighbour must be of the same family: {change.unchanged}"
-    for release in change.releases:
-        recorded = promised(recordings, change.unchanged).get(release)
-        if recorded is None:
-            yield f"the neighbour doesn't work on {release}: {change.unchanged}"
-        elif change.unchanged in results and results[change.unchanged].text != recorded:
-            yield f"the neighbour has changed since {release}: {change.unchanged}"
+    yield from neighbour_problems(change, results, recordings)
     for usage, release, old in covered:
         if not change.new and not kept(recordings, usage, changes):
             yield f"`new` is needed, because no release has today's result of {usage}"

@@ -7,7 +7,8 @@ import unittest
 from pathlib import Path
 
 from . import recordings
-from .comparison import problems, read_changes, recording_problems
+from .comparison import EXCEPTIONS, InvalidExceptionsError, problems, read_changes, recording_problems
+from .upgrade_notes import UPGRADE_NOTES
 from .usage import Observation
 
 RIGHT, WRONG, REFUSED = Observation(True, "whole"), Observation(True, "split"), Observation(False, "403")
@@ -19,16 +20,31 @@ RECORDED = {
 }
 TODAY = dict.fromkeys(RECORDED, RIGHT)
 EXCEPTION = {"usages": "lists/lo*", "releases": "0.5.0", "old": "split", "new": "whole", "unchanged": "lists/short"}
-EXCEPTION |= {"wrong because": "It was one element."}
+EXCEPTION |= {"wrong because": "One element became two pieces.", "noted": "A long list stays in one piece"}
+NOTES = """
+## Upgrade to 0.6.0
+### Results
+| A [long list](lists.md#long) stays in `one` piece | |
+### Changed defaults
+| Mail about an outage is combined | |
+## Upgrade to 0.5.0
+| A short list keeps its order | |
+"""
+DEFAULT = {"wrong because": "", "changed default": "summaries of mail", "noted": "Mail about an outage is combined"}
 ONLY_RESULT = {"usages": "lists/old", "releases": "0.4.0", "old": "whole", "new": "403"}
+
+
+def exception(changes: dict[str, str]) -> str:
+    return "[Split]\n" + "".join(f"{key} = {value}\n" for key, value in (EXCEPTION | changes).items())
 
 
 def check(today: dict[str, Observation], changes: dict[str, str] | None = None) -> list[str]:
     """Returns the first line of each problem."""
-    text = "[Split]\n" + "".join(f"{key} = {value}\n" for key, value in (EXCEPTION | (changes or {})).items())
-    return [
-        problem.splitlines()[0].removeprefix("exception [Split]: ") for problem in problems(today, RECORDED, read_changes(text))
-    ]
+    try:
+        found = problems(today, RECORDED, read_changes(exception(changes or {}), NOTES))
+    except InvalidExceptionsError as error:
+        found = str(error).splitlines()
+    return [problem.splitlines()[0].removeprefix("exception [Split]: ") for problem in found]
 
 
 class ComparisonTest(unittest.TestCase):
@@ -55,6 +71,7 @@ class ComparisonTest(unittest.TestCase):
             ({"usages": "lists/long lists/old"}, "stale: no usage lists/old has the old result on 0.5.0"),
             ({"old": "l"}, "stale: lists/long still has the result of 0.5.0"),
             ({"unchanged": "lists/old"}, "the neighbour doesn't work on 0.5.0: lists/old"),
+            ({"unchanged": "lists/shrot"}, "the neighbour is an unknown usage: lists/shrot"),
             ({"unchanged": "other/short"}, "the neighbour must be of the same family: other/short"),
         ]:
             with self.subTest(expected):
@@ -63,17 +80,38 @@ class ComparisonTest(unittest.TestCase):
         self.assertIn("the neighbour has changed since 0.5.0: lists/short", check(TODAY | {"lists/short": WRONG}))
 
     def test_exception_needs_one_permitted_reason(self) -> None:
-        for changes in [
-            {"wrong because": ""},
-            {"unchanged": ""},
-            {"changed default": "summaries of mail"},
-            {"wrong because": "", "changed default": "lists"},
+        for changes, expected in [
+            ({"wrong because": ""}, "it needs either"),
+            ({"wrong because": "x"}, "a whole sentence"),
+            ({"unchanged": ""}, "`unchanged` is missing"),
+            ({"neighbour": "lists/short"}, "unknown key `neighbour`"),
+            ({"releases": "0.4.0, 0.5.0"}, "must be versions"),
+            (DEFAULT | {"wrong because": "One element became two pieces.", "usages": "routes/a"}, "it needs either"),
+            (DEFAULT | {"changed default": "lists"}, "the only changed defaults"),
+            (DEFAULT, "`summaries of mail` concerns only routes, not lists/lo*"),
         ]:
-            self.assertRaises(ValueError, check, TODAY, changes)
-        self.assertEqual(check(TODAY, {"wrong because": "", "changed default": "summaries of mail"}), [])
+            with self.subTest(expected):
+                [problem] = check(TODAY, changes)
+                self.assertIn(expected, problem)
+        self.assertEqual(len(read_changes(exception(DEFAULT | {"usages": "routes/*/outage"}), NOTES)), 1)
+        self.assertRaisesRegex(InvalidExceptionsError, "already exists", read_changes, exception({}) * 2, NOTES)
+
+    def test_exception_quotes_the_upgrade_notes(self) -> None:
+        for changes, expected in [
+            ({"noted": ""}, "`noted` is missing"),
+            ({"noted": "list"}, "at least 5 words"),
+            ({"noted": "A long list is sorted by name"}, "doesn't occur in upgrading.md"),
+            ({"noted": "A short list keeps its order"}, "a release after 0.5.0"),
+            ({"noted": DEFAULT["noted"]}, "among the corrections"),
+            (DEFAULT | {"noted": EXCEPTION["noted"], "usages": "routes/a"}, "among the changed defaults"),
+        ]:
+            with self.subTest(expected):
+                [problem] = check(TODAY, changes)
+                self.assertIn(expected, problem)
+        self.assertTrue(read_changes(EXCEPTIONS.read_text(), UPGRADE_NOTES.read_text()))
 
     def test_exception_accepts_no_timeout(self) -> None:
-        self.assertRaisesRegex(ValueError, "any timeout", check, TODAY, {"new": 'whole\n  {"timeout"'})
+        self.assertEqual(check(TODAY, {"new": 'whole\n  {"timeout"'}), ["`new` accepts any timeout"])
         hung = Observation(False, "timed out waiting for the whole list", is_incomplete=True)
         self.assertIn("broken: lists/old", check(TODAY | {"lists/old": hung}, ONLY_RESULT))
 

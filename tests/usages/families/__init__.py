@@ -9,6 +9,10 @@ import pkgutil
 from ..usage import Site, Usage
 
 
+class InvalidUsageError(ValueError):
+    """A family yields a usage that can't be told from another."""
+
+
 @functools.cache
 def all_usages() -> dict[str, Usage]:
     usages: dict[str, Usage] = {}
@@ -16,8 +20,8 @@ def all_usages() -> dict[str, Usage]:
     for module in pkgutil.iter_modules(__path__):
         for usage in importlib.import_module(f"{__name__}.{module.name}").usages():
             if usage.name in usages or not usage.name.startswith(f"{module.name}/") or len(usage.name.split()) != 1:
-                raise ValueError(f"The name {usage.name!r} must be unique, begin with {module.name}/ and have no spaces.")
+                raise InvalidUsageError(f"The name {usage.name!r} must be unique, begin with {module.name}/ and have no spaces.")
             if sites.setdefault(usage.site.name, usage.site) != usage.site:
-                raise ValueError(f"Two sites have the name {usage.site.name}.")
+                raise InvalidUsageError(f"Two sites have the name {usage.site.name}.")
             usages[usage.name] = usage
     return usages

@@ -1,0 +1,31 @@
+"""Finds quotations in the upgrade notes."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+UPGRADE_NOTES = Path(__file__).parents[2] / "docs/operations/upgrading.md"
+LINK = re.compile(r"\[([^\[\]]*)\]\([^()]*\)")
+
+
+@dataclass(frozen=True)
+class Section:
+    release: str
+    is_about_defaults: bool
+    text: str
+
+
+def plain(markdown: str) -> str:
+    """Removes the targets of links, backticks and line breaks."""
+    return " ".join(LINK.sub(r"\1", markdown).replace("`", "").split())
+
+
+def sections_with(quotation: str, notes: str) -> list[Section]:
+    sections = [
+        Section(release, part.startswith("Changed defaults"), plain(part))
+        for release, text in re.findall(r"(?ms)^## Upgrade to (\S+)$(.*?)(?=^## |\Z)", notes)
+        for part in text.split("\n### ")
+    ]
+    return [section for section in sections if plain(quotation) in section.text]
