@@ -55,6 +55,11 @@ async fn script_runs_only_with_the_packages_that_it_means() -> Result<()> {
     let site = Site::start(dir, env).await?;
     let listed = "dependencies = ['skies']";
     assert_eq!(site.run(listed, json!({"env": {"PATH": "/opt/tools:/usr/bin:/bin"}})).await?["stdout"], "index");
+    let links = site.dir.path().join("links");
+    std::fs::create_dir(&links)?;
+    std::os::unix::fs::symlink("/usr/bin/python3", links.join("python3"))?;
+    let result = site.run(listed, json!({"env": {"PATH": format!("{}:/usr/bin:/bin", links.display())}})).await?;
+    assert_eq!(result["stdout"], "index", "{result}");
 
     let private = format!("{listed}\n# [tool.uv.sources]\n# skies = {{ index = 'ours' }}");
     assert_refused(&site.run(&private, json!({})).await?, "tool.uv.sources");

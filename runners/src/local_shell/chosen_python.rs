@@ -29,9 +29,29 @@ pub async fn is_chosen(run: &Attempt<'_>, program: &str) -> Result<bool, Attempt
     if SYSTEM_DIRECTORIES.iter().any(|system| found == Path::new(system)) {
         return Ok(false);
     }
-    let is_virtualenv = tokio::fs::try_exists(found.with_file_name("pyvenv.cfg")).await.unwrap_or(false);
     let usual_path = run.host.environment.get("PATH").map_or("", String::as_str);
-    Ok(is_virtualenv || directory_with(program, usual_path, &cwd).await != Some(found))
+    Ok(is_in_virtualenv(&found).await || !is_usual_python(&found.join(program), usual_path, &cwd).await)
+}
+
+/// Python looks for `pyvenv.cfg` beside its program and one level up, without following links.
+async fn is_in_virtualenv(directory: &Path) -> bool {
+    let exists = async |file: PathBuf| tokio::fs::try_exists(file).await.unwrap_or(false);
+    exists(directory.with_file_name("pyvenv.cfg")).await || exists(directory.join("pyvenv.cfg")).await
+}
+
+/// Returns `true` if the file is the Python of the node or of the system, or a link to it.
+async fn is_usual_python(file: &Path, usual_path: &str, cwd: &Path) -> bool {
+    let Ok(target) = tokio::fs::canonicalize(file).await else { return false };
+    for path in SYSTEM_DIRECTORIES.into_iter().chain([usual_path]) {
+        for program in ["python3", "python"] {
+            if let Some(directory) = directory_with(program, path, cwd).await
+                && tokio::fs::canonicalize(directory.join(program)).await.is_ok_and(|usual| usual == target)
+            {
+                return true;
+            }
+        }
+    }
+    false
 }
 
 /// Returns the first directory of a search path that has the program.

@@ -14,6 +14,7 @@ from ..package_index import URL, package, serve_packages
 from ..usage import FIRST_RELEASE, Json, Observation, Observer, Site, Usage, identifier, observed
 
 VIRTUALENV = Path("/srv/venv")
+LINKS = Path("/opt/links")
 TIME_LIMIT = 30
 # A run that lasts this long has ignored its time limit.
 OVERDUE = 90.0
@@ -23,6 +24,7 @@ AMPLE_TIME = {"timeout": fixed(3600)}
 def install_packages(node: Node) -> None:
     write(SYSTEM_PACKAGES, package("pyopenssl", "23.0"))
     node.administer(f"python3 -m venv --without-pip {VIRTUALENV}")
+    node.administer(f"mkdir {LINKS}; ln -s /usr/bin/python3 {LINKS}/python3")
     write(next(VIRTUALENV.glob("lib/python*/site-packages")), package("humanize", "1.0"))
 
 
@@ -50,6 +52,7 @@ SCRIPTS: dict[str, tuple[str, Json, str]] = {
     "chosen-by-first-line": (listing("humanize", "humanize", f"{VIRTUALENV}/bin/python"), {}, FIRST_RELEASE),
     "system-python": (listing("pyopenssl", "OpenSSL", "/usr/bin/python3"), {}, FIRST_RELEASE),
     "installed": (listing("humanize", "humanize"), {}, "0.5.0"),
+    "link-to-system-python": (listing("humanize", "humanize"), {"env": fixed({"PATH": f"{LINKS}:/usr/bin:/bin"})}, "0.5.0"),
     "only-in-system": (listing("pyopenssl<24", "OpenSSL"), {}, FIRST_RELEASE),
     "missing-and-unused": (listing("unheard-of", None), {}, FIRST_RELEASE),
 }
