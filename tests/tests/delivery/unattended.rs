@@ -241,3 +241,27 @@ async fn heartbeat_stops_without_a_runner_and_a_certificate_warns() -> Result<()
     assert!(bed.api.health("ready").await?.text.contains("The certificate lb.pem expires in"));
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn doctor_notes_when_no_route_gets_the_warnings_of_nodes() -> Result<()> {
+    let bed = Bed::start(NodeOptions::default()).await?;
+    let has_note = || -> Result<bool> {
+        let doctor = Command::new(binary("squall")).args(["doctor", "--data-dir"]).arg(&bed.node.data_dir).output()?;
+        let report = String::from_utf8(doctor.stdout)?;
+        ensure!(!report.contains("routes: not checked"), "{report}");
+        Ok(report.contains("note  routes: no route gets the warnings of nodes"))
+    };
+    assert!(!has_note()?);
+    for (settings, is_noted) in [
+        ("events: [failed], actions: [ops.backup]", true),
+        ("events: [failed], packs: ['*']", false),
+        ("events: [failed, node], actions: [ops.backup]", false),
+        ("events: [node], enabled: false", true),
+    ] {
+        let route = format!("{{name: oncall, chat: {{channel: ops}}, {settings}}}");
+        write(&bed.node.data_dir, "packs/ops/routes/oncall.yaml", &route)?;
+        bed.register().await?;
+        assert_eq!(has_note()?, is_noted, "{settings}");
+    }
+    Ok(())
+}

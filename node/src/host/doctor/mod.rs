@@ -4,6 +4,7 @@
 mod cluster;
 mod commits;
 mod host;
+mod node_warnings;
 mod outbox;
 mod redundancy;
 mod references;
@@ -107,6 +108,7 @@ pub async fn run(node: &LocalNode) -> Result<()> {
             findings.push(secrets::check(&api, &key_file).await);
             findings.extend(references::check(&api).await);
             findings.extend(outbox::check(&api).await);
+            findings.extend(node_warnings::check(&api).await);
             findings.extend(teams::check(&api, &shared_users, config.as_ref().map(|config| &config.ssh)).await);
             findings.extend(rights::check(&api, config.as_ref()).await);
             findings.extend(upgrade::check(&api).await);

@@ -58,27 +58,34 @@ pub async fn report(services: &Services, node: &str, topic: WarningTopic, warnin
     Ok(())
 }
 
-/// Returns the routes with the event `node`. Without any, the people who hear of all failures are told. A route for only some
-/// packs or actions may lead to outsiders.
 async fn audience(services: &Services) -> Result<Vec<Route>> {
     let (routes, teams) = (services.catalog.routes().await?, services.rbac.teams().await?);
-    let candidates = || routes.iter().filter(|route| route.enabled && teams.of_pack(&route.pack).is_none());
-    let mut chosen = Vec::from_iter(candidates().filter(|route| route.reports(RouteEvent::Node)));
-    if chosen.is_empty() {
-        let mut packs = services.store.find_all::<Pack>(&Query::all()).await?;
-        packs.retain(|pack| !STANDARD_PACKS.contains(&pack.reference.as_str()));
-        let covers_everything = |route: &Route| {
-            let has_all_actions = |pack: &str| {
-                let starts_all = |prefix: &str| format!("{pack}.").starts_with(prefix);
-                route.actions.is_empty() || route.actions.iter().any(|actions| actions.prefix().is_some_and(starts_all))
-            };
-            let mut names = packs.iter().map(|pack| pack.reference.as_str()).chain([route.pack.as_str()]);
-            names.all(|pack| route.covers(pack) && has_all_actions(pack))
-        };
-        let for_failures = candidates().filter(|route| route.reports(RouteEvent::Failed) && route.is_read_by_people());
-        chosen.extend(for_failures.filter(|route| covers_everything(route)));
+    let packs = services.store.find_all::<Pack>(&Query::all()).await?;
+    let packs = Vec::from_iter(packs.into_iter().map(|pack| pack.doc));
+    let routes = Vec::from_iter(routes.iter().map(|route| Route::clone(route)));
+    Ok(recipients(routes, &packs, |pack| teams.of_pack(pack).is_some()))
+}
+
+/// Keeps the routes with the event `node`. Without any, the people who hear of all failures are told. A route for only some
+/// packs or actions may lead to outsiders.
+pub fn recipients(mut routes: Vec<Route>, packs: &[Pack], has_team: impl Fn(&str) -> bool) -> Vec<Route> {
+    routes.retain(|route| route.enabled && !has_team(&route.pack));
+    if routes.iter().any(|route| route.reports(RouteEvent::Node)) {
+        routes.retain(|route| route.reports(RouteEvent::Node));
+    } else {
+        routes
+            .retain(|route| route.reports(RouteEvent::Failed) && route.is_read_by_people() && covers_all(route, packs));
     }
-    Ok(chosen.into_iter().map(|route| Route::clone(route)).collect())
+    routes
+}
+
+fn covers_all(route: &Route, packs: &[Pack]) -> bool {
+    let has_all_actions = |pack: &str| {
+        let starts_all = |prefix: &str| format!("{pack}.").starts_with(prefix);
+        route.actions.is_empty() || route.actions.iter().any(|actions| actions.prefix().is_some_and(starts_all))
+    };
+    let own_packs = packs.iter().map(|pack| pack.reference.as_str()).filter(|pack| !STANDARD_PACKS.contains(pack));
+    own_packs.chain([route.pack.as_str()]).all(|pack| route.covers(pack) && has_all_actions(pack))
 }
 
 async fn describe(services: &Services, warning: &NodeWarning) -> Result<String> {
