@@ -131,6 +131,8 @@ async fn doctor_names_what_changed_safeguards_affect() -> Result<()> {
     }
     for (name, rest) in [
         ("gate", "approval, parameters: {users: {default: '{{ config_context.users }}'}}"),
+        ("private", "local-shell-script, entry_point: private.py"),
+        ("public", "local-shell-script, entry_point: public.py"),
         ("open", "remote-shell-script, entry_point: a.sh"),
         ("closed", "remote-shell-script, entry_point: a.sh, parameters: {dir: {default: /opt, immutable: true}}"),
     ] {
@@ -157,6 +159,9 @@ async fn doctor_names_what_changed_safeguards_affect() -> Result<()> {
     let retry = "policy_type: action.retry, parameters: {retry_on: failure, max_retry_count: 1}";
     write("policies/again.yaml", &format!("{{name: again, resource_ref: ops.open, {retry}}}"))?;
     write("actions/a.sh", "")?;
+    let listing = "#!/usr/bin/env python3\n# /// script\n# dependencies = ['a']\n";
+    write("actions/private.py", &format!("{listing}# [[tool.uv.index]]\n# url = 'https://ours.example'\n# ///\n"))?;
+    write("actions/public.py", &format!("{listing}# ///\n"))?;
     write("sensors/disk.yaml", "{class_name: Disk, entry_point: disk.py, poll_interval: 5, enabled: false}")?;
     write("sensors/disk.py", "HERE = __file__")?;
     bed.api.post("/v1/packs/register", &json!({"packs": ["ops"]})).await?;
@@ -190,6 +195,7 @@ async fn doctor_names_what_changed_safeguards_affect() -> Result<()> {
         ("couldn't render", "rule ops.any"),
         ("while_running", "rule ops.tracked"),
         ("once_within", "rule ops.once"),
+        ("its own sources", "action ops.private"),
     ] {
         assert_eq!(affected(&report, change), expected, "{change}: {report}");
     }

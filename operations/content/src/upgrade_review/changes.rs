@@ -34,11 +34,16 @@ pub enum Change {
     TrackedRetry,
     UncountedFiring,
     HeldAlert,
+    PackageSources,
 }
 
 impl Change {
     pub fn describe(self, affected: Vec<String>) -> BehaviorChange {
         let (description, advice) = match self {
+            Self::PackageSources => (
+                "nothing is installed for a script whose inline metadata has its own sources, such as tool.uv.sources",
+                "Replace the setting with \"NAME @ URL\" or the nodes' index, and check what 0.5.0 has installed.",
+            ),
             Self::HeldAlert => (
                 "a freeze holds an action that a failure starts, unless it is known to change nothing",
                 "If the rule's action only alerts people, list it under \"exempt\" in the window's parameters.",

@@ -5,6 +5,7 @@ mod call_graph;
 mod calls;
 mod changes;
 mod rules;
+mod scripts;
 mod sensors;
 mod workflows;
 
@@ -94,6 +95,7 @@ impl Review<'_> {
         for action in services.store.find_all::<Action>(&Query::eq("pack", pack)).await? {
             self.action(&action).await?;
             self.workflow(&action).await?;
+            self.script(&action).await?;
         }
         self.sensors(pack).await
     }
