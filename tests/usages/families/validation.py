@@ -58,6 +58,9 @@ PACKS: dict[str, Files] = {
     "webhook-rule": JOB | rule("ops.hook", "ops.job", {"v": "{{ trigger.body.v }}"}),
     "rule-with-quoting": rule("ops.hook", "core.local", {"cmd": "echo {{ trigger.body.v | shell_quote }} | cat"}),
     "rule-with-variable": rule("ops.hook", "core.local", {"cmd": 'echo "$V"', "env": {"V": "{{ trigger.body.v }}"}}),
+    "rule-with-double-quotes": rule(
+        "ops.hook", "core.local", {"cmd": "env", "env": {"V": '{{ trigger.body.v | default("x") }}'}}
+    ),
     "rule-with-number": rule("ops.hook", "core.local", {"cmd": "sleep {{ trigger.body.v | int }}"}),
     "rule-with-condition": rule("ops.hook", "core.local", {"cmd": "ls {{ '-l' if trigger.body.v else '' }}"}),
     "rule-with-host": rule("ops.hook", "core.remote", {"hosts": "{{ trigger.body.host }}", "cmd": "uptime"}),

@@ -32,6 +32,7 @@ pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
     for (name, schema) in action.parameters.iter().filter(|(_, schema)| !schema["default"].is_null()) {
         let (default, place) = (&schema["default"], file.place.at(format_args!("parameters.{name}.default")));
         scope.check(default, &place, findings);
+        templates::check_container(name, default, &place, findings);
         super::secret_references::check_source(default, &place, findings);
         templates::check_config(default, &place, &action.pack, known, findings);
         if let Some(problem) =

@@ -1,11 +1,15 @@
 //! Finds secrets that are typed into rules. Unlike executions, rules are stored and exported as they are written.
 
+use std::sync::LazyLock;
+
 use domain::secrets::external_secrets::has_reference;
 use model::Object;
 use model::schema::{MASK, mask};
+use regex::Regex;
 use serde_json::Value;
 
 use super::calls::Call;
+use super::code::pattern;
 use super::findings::{Findings, Place};
 use super::report::Code;
 use crate::secret_names::suggests_secret;
@@ -16,10 +20,18 @@ pub fn check_rule(call: &Call, schemas: &Object, findings: &mut Findings) {
         let Some(schema) = schemas.get(name) else { continue };
         let mut masked = mask(schema, value);
         if let Some(variables) = masked.as_object_mut().filter(|_| name == "env") {
-            variables.iter_mut().filter(|(name, _)| suggests_secret(name)).for_each(|(_, value)| *value = MASK.into());
+            let secrets = variables.iter_mut().filter(|(name, value)| suggests_secret(name) && !is_path(name, value));
+            secrets.for_each(|(_, value)| *value = MASK.into());
         }
         check(value, &masked, name, &call.input_place.at(name), findings);
     }
+}
+
+/// Returns `true` if a variable says where a secret is. A leading slash isn't enough, because Base64 can have one.
+fn is_path(name: &str, value: &Value) -> bool {
+    static NAME: LazyLock<Regex> = LazyLock::new(|| pattern("(?i)(file|_path|_dir)$"));
+    static PATH: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(/[a-z]+|~|\.\.?)/"));
+    NAME.is_match(name) || value.as_str().is_some_and(|text| PATH.is_match(text))
 }
 
 /// Reports the constant parts of a value that are hidden in its `masked` form.

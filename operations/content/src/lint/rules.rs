@@ -75,6 +75,9 @@ pub fn check(rule: &Metadata, known: &Known, findings: &mut Findings) {
         findings,
     );
     Scope { variables, keeps_invalid_text: true }.check(&call.input, &call.input_place, findings);
+    for (name, value) in call.input.as_object().into_iter().flatten() {
+        templates::check_container(name, value, &call.input_place.at(name), findings);
+    }
     templates::check_config(&call.input, &call.input_place, pack, known, findings);
 }
 

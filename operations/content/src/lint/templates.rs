@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use expr::RenderError;
 use model::suggest;
+use pycompat::json::dumps;
 use regex::Regex;
 use serde_json::Value;
 
@@ -58,6 +59,27 @@ impl Scope<'_> {
             }
         }
     }
+}
+
+/// Checks a parameter whose value is a mapping or list. Its JSON is one template, so a tag that JSON's escapes make invalid
+/// leaves all of it unrendered.
+pub fn check_container(name: &str, value: &Value, place: &Place, findings: &mut Findings) {
+    let is_invalid = |text: &str| matches!(expr::template_names(text), Err(RenderError::Syntax(_)));
+    if value.is_string() || !expr::params::has_template(value) || !is_invalid(&dumps(value)) {
+        return;
+    }
+    code::each_template(value, place, &mut |text, place| {
+        if is_invalid(text) || !is_invalid(&dumps(&Value::from(text))) {
+            return;
+        }
+        let (cause, advice) = match code::tags(text).any(|tag| code::without_strings(tag.as_str()).contains('\n')) {
+            true => ("A line break", "Write it on one line, with single quotes."),
+            false if text.contains('"') => ("A double quote", "Use single quotes there."),
+            false => ("A special character", "Move it out of the expression."),
+        };
+        let message = format!("{cause} inside an expression leaves all templates in \"{name}\" unrendered. {advice}");
+        findings.hint(Code::InvalidExpression, place.clone(), message);
+    });
 }
 
 /// Checks the keys that templates read from `config_context`, which is the configuration of `pack`.
