@@ -5,6 +5,7 @@ mod jobs;
 mod mail;
 mod metadata;
 mod names;
+mod programs;
 mod report;
 mod script;
 mod suspects;

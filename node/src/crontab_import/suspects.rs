@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
+use super::programs::programs;
 use super::syntax::is_user_name;
 
 /// Words that may precede a path without being a program.
@@ -54,10 +55,11 @@ pub fn api_call(command: &str) -> Option<String> {
 
 fn mentions_api(text: &str) -> bool {
     let is_client = |word: &str| {
-        let is_st2 = word == "st2" || word.ends_with("bin/st2");
-        is_st2 || ["st2client", "ST2_ACTION_API_URL", "ST2_ACTION_AUTH_TOKEN"].iter().any(|name| word.contains(name))
+        word.ends_with("bin/st2")
+            || ["st2client", "ST2_ACTION_API_URL", "ST2_ACTION_AUTH_TOKEN"].iter().any(|name| word.contains(name))
     };
-    text.lines().filter(|line| !line.trim_start().starts_with('#')).flat_map(words).any(is_client)
+    let mut lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+    lines.any(|line| programs(line).any(|program| program == "st2") || words(line).any(is_client))
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {

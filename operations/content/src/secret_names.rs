@@ -15,7 +15,9 @@ pub fn suggests_secret(name: &str) -> bool {
 /// warning, but not for treating the value as a secret.
 pub fn may_be_secret(name: &str) -> bool {
     static WORDS: LazyLock<Regex> = LazyLock::new(|| pattern("(keys?|keyid|pass|passcode)([^a-z]|$)"));
-    suggests_secret(name) || WORDS.is_match(&name.to_ascii_lowercase().replace("bypass", ""))
+    static ORDINARY_WORDS: LazyLock<Regex> =
+        LazyLock::new(|| pattern("(^|[^a-z])((don|hoc|hot|joc|mon|tur|turn|whis)key|compass)|bypass"));
+    suggests_secret(name) || WORDS.is_match(&ORDINARY_WORDS.replace_all(&name.to_ascii_lowercase(), "_"))
 }
 
 #[cfg(test)]
@@ -27,10 +29,10 @@ mod tests {
         for name in "DB_PASS MYSQL_PWD BORG_PASSPHRASE PGPASSWORD SSHPASS --api-token --api-key $PW".split(' ') {
             assert!(suggests_secret(name), "{name}");
         }
-        for name in "BYPASS_CACHE PASSIVE OLDPWD --passes KEYBOARD".split(' ') {
+        for name in "BYPASS_CACHE PASSIVE OLDPWD --passes KEYBOARD MONKEY CHAOS_MONKEYS TURKEY COMPASS".split(' ') {
             assert!(!may_be_secret(name), "{name}");
         }
-        for name in "GPGKEY KEY KEY_ID LICENSEKEY2 BACKUPPASS".split(' ') {
+        for name in "GPGKEY KEY KEY_ID LICENSEKEY2 BACKUPPASS DAEMONKEY".split(' ') {
             assert!(may_be_secret(name) && !suggests_secret(name), "{name}");
         }
     }

@@ -115,11 +115,12 @@ fn calls_of_the_api_and_keys_are_pointed_out() -> Result<()> {
     let root = folder.path().display();
     let crontab = format!(
         "GPGKEY=1\n@daily /usr/bin/st2 run core.noop\n@daily curl \"$ST2_ACTION_API_URL/keys\"\n@daily nice {root}/calls\n\
-         @daily {root}/plain"
+         @daily {root}/plain\nMONKEY=1\n@daily mongodump -d st2\n@daily chown -R st2 /srv/data"
     );
     let report = import(folder.path(), &crontab, "jobs", 0)?;
     assert_eq!(report.matches("seems to call Squall's API").count(), 3, "{report}");
     assert!(report.contains("GPGKEY looks like a secret") && !report.contains("Line 5"), "{report}");
+    assert!(!report.contains("MONKEY looks like"), "{report}");
     Ok(())
 }
 
