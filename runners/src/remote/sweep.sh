@@ -5,6 +5,7 @@
 # With `watch`, it signals nothing, and exits with 4 if processes are left after that time.
 mark="$4=$1" grace=$2 mode=$3 purpose=$5
 export LC_ALL=C
+user=$(id -u)
 cd /proc && [ -r self/stat ] && [ -r self/environ ] || exit 1
 # Some builds of BusyBox search past a NUL byte only with -z, and others lack that option.
 search=-lsF
@@ -12,6 +13,9 @@ printf 'a\000b' | grep -qF b || search=-lszF
 printf 'a\000b' | grep $search b >/dev/null || exit 1
 
 # Prints `session N` and `process N` for what belongs to the execution, and `unknown` if only root could rule out more.
+# A shell that only waits for sudo is printed as `keeper N`, and so is the leader of its session. The end of that leader
+# would hang up the command during its cleanup. `relay N` is a sudo, which would pass on a second SIGTERM. Only root
+# can do without that.
 # The sessions of the previous scan are passed in, because they outlast the marked processes that led to them.
 # shellcheck disable=SC2062
 scan() {
@@ -19,10 +23,12 @@ scan() {
         # On the command line, the pattern would match grep itself.
         echo "$mark" | grep $search -f - [0-9]*/environ
         echo ": $mark;" | grep $search -f - [0-9]*/cmdline
+        echo ": $mark; trap : PIPE; trap : HUP;" | grep $search -f - [0-9]*/cmdline | sed 's/^/waits /'
         echo "$found"
         grep -s '' [0-9]*/stat
-    } | awk -v self=$$ '
+    } | awk -v self=$$ -v user="$user" '
         /^session / { ours[$2] = 1 }
+        /^waits / { waits[$2 + 0] = 1 }
         /^[0-9]+\/(environ|cmdline)$/ { marked[$0 + 0] = 1 }
         /^[0-9]+\/stat:/ {
             p = $0 + 0; sudo[p] = $2 == "(sudo)"; sub(/.*\) /, "")
@@ -46,7 +52,9 @@ scan() {
                 }
             } while (grown)
             for (s in ours) print "session", s
-            for (p in member) print "process", p
+            for (p in waits) if (p in member) keeper[p] = keeper[session[p]] = 1
+            for (p in member) if (user == "0" && sudo[parent[p]]) relay[parent[p]] = 1
+            for (p in member) print ((p in keeper) ? "keeper" : (p in relay) ? "relay" : "process"), p
             for (p in parent) if (sudo[p] && session[p] + 0 == p + 0 && !sudo[parent[p]]) print "unknown"
             if (!(1 in parent)) print "unknown"
         }'
@@ -56,7 +64,9 @@ found='' began=''
 while found=$(scan); do
     # Parents come first, so that they don't react to the end of their children.
     processes=$(echo "$found" | sed -n 's/^process //p' | sort -n)
-    if [ -z "$processes" ]; then
+    keepers=$(echo "$found" | sed -n 's/^keeper //p')
+    relays=$(echo "$found" | sed -n 's/^relay //p')
+    if [ -z "$processes$relays$keepers" ]; then
         case $mode$found in without-root*unknown*) exit 1 ;; *) exit 0 ;; esac
     fi
     read -r now _ <uptime
@@ -66,15 +76,20 @@ while found=$(scan); do
         [ $((now - ${began:=$now})) -lt "$grace" ] || exit 4
         sleep 1
     elif [ -z "$began" ]; then
-        for process in $processes; do
+        for process in $keepers $processes; do
             [ "$mode" = first ] && ! kill -0 "$process" && [ -d "$process" ] && exit 3
         done
         began=$now
+        # A keeper that went on would end with sudo, which may be before the last process of the command.
+        kill -s STOP $keepers
         kill -s TERM $processes
     elif [ $((now - began)) -ge "$grace" ]; then
         kills=$((${kills:-0} + 1))
         [ "$kills" -le 10 ] || exit 1
-        kill -s KILL $processes
+        kill -s KILL $processes $relays $keepers
+    elif [ -z "$processes$relays" ]; then
+        kill -s TERM $keepers
+        kill -s CONT $keepers
     fi
     sleep 0.2 || sleep 1
 done 2>/dev/null

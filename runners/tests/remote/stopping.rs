@@ -2,8 +2,10 @@
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
+use std::time::Duration;
 
 use model::{Id, Status};
+use runners::RunnerOptions;
 use serde_json::{Value, json};
 use test_support::sshd::{PASSWORD, Sshd, USER, drop_connection};
 use test_support::{eventually, is_alive, object, quick_or_full};
@@ -21,11 +23,15 @@ struct Host {
 
 impl Host {
     async fn new(config: &str, rights: &str, defaults: &str) -> Option<Self> {
+        Self::with(config, rights, defaults, |_| {}).await
+    }
+
+    async fn with(config: &str, rights: &str, defaults: &str, adjust: fn(&mut RunnerOptions)) -> Option<Self> {
         let sshd = Sshd::with("127.0.0.1", config, Some(&format!("Defaults {defaults}\n{USER} ALL=(ALL) {rights}")))?;
         std::fs::set_permissions(sshd.directory.path(), Permissions::from_mode(0o777)).unwrap();
         std::fs::write(sshd.at("job"), JOB).unwrap();
         std::fs::write(sshd.at("wrapper"), "sudo sh job; true").unwrap();
-        Some(Self { bed: bed(&sshd, |_| {}).await, sshd })
+        Some(Self { bed: bed(&sshd, adjust).await, sshd })
     }
 
     fn parameters(&self, more: &Value) -> Value {
@@ -162,6 +168,24 @@ async fn background_jobs_outlive_sudo_and_hangups_can_be_trapped() {
             eventually(&what, || async { std::fs::remove_file(host.sshd.at("finished")).ok() }).await;
             std::fs::remove_file(host.sshd.at("go")).unwrap();
         }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cleanup_under_sudo_outlasts_the_shells_above_it() {
+    let wrapper = "ForceCommand sh -c \"$SSH_ORIGINAL_COMMAND\"; exit";
+    for (config, is_disconnected) in [("", false), ("", true), (wrapper, false)] {
+        let patient = |options: &mut RunnerOptions| options.kill_grace = Duration::from_secs(60);
+        let Some(host) = Host::with(config, "NOPASSWD: ALL", "!use_pty", patient).await else { return };
+        let job = "trap 'sleep 0.5 && touch cleaned; exit' TERM; exec 2>/dev/null; echo $$ >pid; \
+                   while [ -e job ]; do sleep 0.1; done";
+        std::fs::write(host.sshd.at("job"), job).unwrap();
+        let given = json!({"sudo": true});
+        let (id, _) = if is_disconnected { host.start_and_disconnect(&given).await } else { host.start(&given).await };
+        cancel(&host.bed.services, id, "ana").await.unwrap();
+        let result = host.result(id).await;
+        assert!(host.sshd.at("cleaned").exists(), "{config}, disconnected: {is_disconnected}: {result}");
+        assert!(result.get("may_still_run_on").is_none() && !result.to_string().contains("Terminated"), "{result}");
     }
 }
 
