@@ -10,6 +10,7 @@
 use bytes::Bytes;
 use model::Id;
 
+use super::fish;
 use super::greeting::{GREET, LEAVE_CSH, LEAVE_FISH};
 use super::line::{ARGUMENT, Line};
 use super::sudo_call::SudoCall;
@@ -22,13 +23,15 @@ use crate::shell::sudo::NO_INPUT;
 /// Keeps the labeled shell from replacing itself with sudo, and from ending with the connection. Children don't inherit it.
 const KEEP_SHELL: &str = "trap : PIPE; ";
 /// Lets the command outlive its terminal. A hangup reaches only the session's leader, as long as that stays.
+/// A sweep recognizes this shell by its label, [`KEEP_SHELL`] and this text, and ends it last.
 const KEEP_SESSION: &str = "trap : HUP; ";
 /// Undoes the login shell's `exec`. At level 0, root's bash would take itself for sshd's shell, and read `.bashrc` again.
 const KEEP_LEVEL: &str = r#"[ "$SHLVL" != 0 ] || SHLVL=1; "#;
 /// Begins root's command. With `use_pty`, it has another terminal than sudo, which signals all its processes at a hangup.
-const IGNORE_HANGUP: &str = r#""{ [ \"\$(tty <&2; tty <&3)\" = '$terminals' ] || trap '' HUP; } 3>&1; ""#;
-/// Names the terminals of both streams for [`IGNORE_HANGUP`], because a wrapper on the host may redirect one.
-const FIND_TERMINALS: &str = "{ terminals=$(tty <&2; tty <&3); } 3>&1; ";
+const IGNORE_HANGUP: &str = r#""{ [ \"\$(tty <&2)\$(tty <&3)\" = '$terminals' ] || trap '' HUP; } 3>&1; ""#;
+/// Names the terminals of both streams for [`IGNORE_HANGUP`], because a wrapper on the host may redirect one. A line break
+/// between the names would shift the line numbers of root's command.
+const FIND_TERMINALS: &str = "{ terminals=$(tty <&2)$(tty <&3); } 3>&1; ";
 /// Follows root's command. The end of a session hangs up the terminal's foreground group, which has the command's background
 /// jobs. So another group takes the terminal, and kills the shell that would give it back.
 const SPARE_BACKGROUND_JOBS: &str =
@@ -42,6 +45,8 @@ pub struct Command {
     pub text: String,
     /// Sends the text exactly as written, and nothing else.
     pub is_raw: bool,
+    /// Set if a template may have inserted a value that [`fish`] would change.
+    pub may_have_inserted_escapes: bool,
     pub cwd: String,
     /// Quotes the directory, as for scripts. In commands the shell may expand it (`~`, `$HOME`).
     pub quote_cwd: bool,
@@ -83,7 +88,7 @@ impl Command {
     /// Builds the line for the login shell. csh rejects it, and so does fish unless it can run it.
     pub fn for_login_shell(&self, workspace: &Workspace<'_>) -> Line {
         let text = self.in_directory(workspace);
-        let leave_fish = if has_fish_escapes(&text) { LEAVE_FISH } else { "" };
+        let leave_fish = if fish::has_escapes(&text) { LEAVE_FISH } else { "" };
         let keep = if self.may_use_sudo() { KEEP_SHELL } else { "" };
         // It greets on both streams, because a wrapper on the host may drop one.
         // By `;`, because in `a && b &` the shell would put the whole list into the background, without input.
@@ -96,16 +101,10 @@ impl Command {
     pub fn for_sh(&self, workspace: &Workspace<'_>) -> Line {
         let Line { text, stdin, .. } = self.for_login_shell(workspace);
         let command = self.in_directory(workspace);
-        let has_escapes = has_fish_escapes(&command);
+        let has_escapes = fish::has_escapes(&command);
         let text = if has_escapes { text.replacen(LEAVE_FISH, "", 1) } else { text };
-        let mut script = format!("exec /bin/sh -c {ARGUMENT}");
-        // A command in fish's own syntax goes back to fish, unless a value could end its quotes there. The exit code of
-        // `fish -n` doesn't show an error.
-        if has_escapes && !command.contains(r"\'") {
-            script.insert_str(0, &format!(
-                r#"case $SHELL in */fish) /bin/sh -n -c {ARGUMENT} 2>/dev/null || [ -n "$("$SHELL" -n -c {ARGUMENT} 2>&1)" ] || exec "$SHELL" -c {ARGUMENT};; esac; "#
-            ));
-        }
+        let divert = if has_escapes { fish::divert(&command, self.may_have_inserted_escapes) } else { String::new() };
+        let script = format!("{divert}exec /bin/sh -c {ARGUMENT}");
         Line { stdin, ..Line::in_sh(&script, &text) }
     }
 
@@ -184,11 +183,6 @@ impl Command {
     }
 }
 
-/// Returns `true` if fish would find escapes even within single quotes, so that a quoted value would change or become code.
-fn has_fish_escapes(command: &str) -> bool {
-    command.contains(r"\\") || command.contains(r"\'")
-}
-
 #[cfg(test)]
 mod tests {
     use model::Timestamp;
@@ -201,6 +195,7 @@ mod tests {
             text: "echo 'a b'".to_owned(),
             cwd: "/tmp/x y".to_owned(),
             is_raw: false,
+            may_have_inserted_escapes: false,
             quote_cwd: false,
             keeps_stderr: false,
             environment: [("B", "2 3"), ("A", "1")].map(|(name, value)| (name.to_owned(), value.to_owned())).into(),

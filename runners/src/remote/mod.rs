@@ -8,6 +8,7 @@ pub mod command;
 pub mod download;
 pub mod exec;
 pub mod fan_out;
+pub mod fish;
 pub mod greeting;
 pub mod host_log;
 pub mod host_task;
@@ -131,6 +132,7 @@ impl RemoteShell {
             execution: run.execution.id,
             cwd: text(parameters, "cwd").unwrap_or(DIRECTORY).to_owned(),
             is_raw: parameters.get("raw").and_then(Value::as_bool).unwrap_or(false),
+            may_have_inserted_escapes: fish::may_have_inserted_escapes(&line, as_written(run, &line)),
             quote_cwd: script.is_some(),
             keeps_stderr: run.action.step_source.is_some(),
             environment: Environment::new(),
@@ -141,6 +143,15 @@ impl RemoteShell {
         };
         Ok((command, script))
     }
+}
+
+/// Returns the command as its author wrote it. That is empty if a workflow, rule or alias has rendered it.
+fn as_written<'a>(run: &'a Attempt<'_>, line: &'a str) -> &'a str {
+    let context = &run.execution.context;
+    let is_direct =
+        run.execution.parent.is_none() && context.rule.get().is_none() && context.action_alias.get().is_none();
+    let default = run.action.parameters.get("cmd").and_then(|cmd| cmd.get("default")?.as_str());
+    default.or_else(|| is_direct.then_some(line)).unwrap_or_default()
 }
 
 /// Fails if a raw command comes with something that only a shell on the host could provide.

@@ -167,8 +167,24 @@ async fn fish() {
     let Some(host) = contract(Machine { login_shell: "/usr/bin/fish", ..Machine::default() }).await else { return };
     let result = host.run_once("core.remote", json!({"cmd": "echo >>runs; and echo (math 1 + 2)"})).await;
     assert_eq!(result["stdout"], 3, "{result}");
-    let result = host.run_once("core.remote", json!({"cmd": r"for x in 'a\\b'; echo >>runs; echo $x; end"})).await;
-    assert_eq!(result["stdout"], r"a\b", "{result}");
+    for (cmd, stdout) in [
+        (r"for x in 'a\\b'; echo $x; end", r"a\b"),
+        (r"set dir /etc; echo $dir a.b | sed 's/\\./-/'", "/etc a-b"),
+        (r"string replace -r '\\d+' N abc123", "abcN"),
+        (r"echo a.b | grep -q 'a\\.b'; and echo found; or echo missing", "found"),
+        (r"set -eu; printf %s 'a\\b; and'", r"a\\b; and"),
+    ] {
+        let result = host.run_once("core.remote", json!({"cmd": format!("echo >>runs; {cmd}")})).await;
+        assert_eq!(result["stdout"], stdout, "{cmd}: {result}");
+    }
+    let cmd = r"echo >>runs; set v {{ v | shell_quote }}; string replace -r '\\d+' N $v";
+    host.bed.add_action("test.fish", "remote-shell-cmd", "", json!({"cmd": {"default": cmd}, "v": {}})).await;
+    assert_eq!(host.run_once("test.fish", json!({"v": r"a\b 12"})).await["stdout"], r"a\b N");
+    for value in [r"a\\b", r"a\", r"\'; echo >>runs; #"] {
+        let (status, result) = host.bed.run("test.fish", host.parameters(json!({ "v": value }))).await;
+        assert_eq!((status, host.take_runs()), (Status::Failed, 0), "{value}: {result}");
+        assert!(result.to_string().contains("written for fish"), "{value}: {result}");
+    }
     for cmd in [r"for x in 'a\''; echo >>runs; end", r"for x in 'a\\b'; echo >>runs; done"] {
         let (status, result) = host.bed.run("core.remote", host.parameters(json!({ "cmd": cmd }))).await;
         assert_eq!((status, host.take_runs()), (Status::Failed, 0), "{cmd}: {result}");
@@ -191,6 +207,13 @@ async fn startup_file_is_not_read_again_as_root() {
     std::fs::write(host.sshd.at(".bashrc"), "id -un").unwrap();
     let result = host.run_once("core.remote", json!({"cmd": "echo >>runs", "sudo": true})).await;
     assert_eq!(result["stdout"], USER, "{result}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn command_under_sudo_begins_on_the_first_line() {
+    let Some(host) = Host::new(Machine::default(), "", "NOPASSWD: ALL").await else { return };
+    let result = host.run_once("core.remote", json!({"cmd": "echo >>runs; echo $LINENO", "sudo": true})).await;
+    assert_eq!(result["stdout"], 1, "{result}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,6 +6,7 @@ import hashlib
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 
 from ..content import TEXT, pack, script
 from ..machine import SHELLS, SUDO_PASSWORD, is_running, job_finishes
@@ -69,6 +70,11 @@ IDIOMS = {
     "much-output": Idiom("seq 20000 | tail -n 1"),
     "inner-sudo": Idiom("sudo -n id -un"),
     "fish-backslashes": Idiom(r"for x in 'a\\b'; args $x; end", places="fish/plain"),
+    "fish-regex": Idiom(r"string replace -r '\\d+' N abc123", places="fish/plain"),
+    "fish-variable": Idiom(r"""set dir /etc; echo "in $dir"; echo a.b | sed 's/\\./-/' """, places="fish/plain"),
+    "fish-and-or": Idiom(r"echo a.b | grep -q 'a\\.b'; and echo found; or echo missing", places="fish/plain"),
+    "sh-positional": Idiom(r"set a b; args $2 'and\\or'", places="fish/plain"),
+    "line-number": Idiom("echo $LINENO", places="^(bash|zsh)/sudo"),
     "bash-syntax": Idiom("[[ a == a* ]] && args {1..3}", places="^(bash|zsh|node)|sudo"),
     "fish-syntax": Idiom("set x (echo a); and args $x", places="fish/plain"),
 }
@@ -79,6 +85,12 @@ BACKGROUND = {
     "nohup": "nohup job {} >/dev/null 2>&1 &",
     "subshell": "(job {} </dev/null >/dev/null 2>&1 &); echo started",
     "setsid": "setsid -f job {} </dev/null >/dev/null 2>&1",
+}
+# Each cleans up if it is stopped during its work.
+CLEANUPS = {
+    "cleanup": "trap '{cleanup}; exit 1' TERM; {work}",
+    "cleanup-at-exit": "trap '{cleanup}' EXIT; {work}",
+    "cleanup-of-child": "(trap '{cleanup}; exit 1' TERM; {work}); echo done",
 }
 
 
@@ -134,6 +146,20 @@ def stops_job(job: str, place: Place, ends: str) -> Observer:
     return observe
 
 
+def cleans_up(job: str, place: Place, line: str) -> Observer:
+    def observe(node: Node) -> Observation:
+        begun, finished = Path(f"/tmp/{job}.begun"), Path(f"/tmp/{job}.finished")
+        cmd = line.format(cleanup=f"sleep 1 && touch {finished}", work=f"sh -c 'touch {begun}; exec sleep 600'")
+        execution = node.begin(*runs_command(place, cmd, timeout=600))
+        until("the command", begun.exists)
+        node.request("DELETE", f"executions/{execution}")
+        status = node.wait(execution)["status"]
+        is_clean = finished.exists()
+        return observed(status == "canceled" and is_clean, {"status": status, "cleanup": "finishes" if is_clean else "is killed"})
+
+    return observe
+
+
 def usages() -> Iterator[Usage]:
     for place in places():
         prefix = f"shells/{place.name}"
@@ -153,6 +179,9 @@ def usages() -> Iterator[Usage]:
         if place.is_main:
             observe = leaves_job(f"script-{job}", f"shells.{place.kind}_start", place.parameters | {"v": f"script-{job}"})
             yield Usage(f"{prefix}/background-script", SITE, observe)
+        if re.search("^bash/|^(zsh|busybox|logs-commands)/sudo", place.name):
+            for name, line in CLEANUPS.items():
+                yield Usage(f"{prefix}/{name}", SITE, cleans_up(f"{name}-{job}", place, line), must_work=True)
         for ends in ("timeout", "canceled"):
             if place.is_main or "stderr" in place.name or one_in(2, place.name, ends):
                 observe = stops_job(f"{ends}-{job}", place, ends)
