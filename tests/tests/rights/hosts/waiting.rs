@@ -151,6 +151,28 @@ async fn a_rerun_of_failed_hosts_warns_of_the_rollback() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_rollback_of_a_rerun_uses_the_corrected_address() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let hosts = ["host:web1", "host:web2"];
+    let change = json!({"name": "change", "for_each": hosts, "host": "{{ item }}", "run": "true"});
+    let steps = json!([change, {"name": "check", "run": "false"}]);
+    let undo = json!({"name": "undo", "for_each": hosts, "host": "{{ item }}", "run": fleet.mark()});
+    fleet.steps("roll", json!({"steps": steps, "on_failure": [undo]}))?;
+    fleet.st2("pack install ./ops")?;
+    fleet.st2("host set web2 --port 1")?;
+    let id = fleet.admin.run("ops.roll", json!({})).await?;
+    let first = fleet.admin.finished(&id, TEST_TIMEOUT).await;
+    assert_eq!(fleet.reached(), "1", "{first}");
+    fleet.st2(&format!("host set web2 --port {}", fleet.servers[1].port))?;
+    // The re-run doesn't act on this host, so its rollback returns to the first address.
+    fleet.st2("host set web1 --port 1")?;
+    let again = fleet.admin.post(&format!("/v1/executions/{id}/re_run"), &json!({"failed_only": true})).await?;
+    let second = fleet.admin.finished(again["id"].as_str().unwrap(), TEST_TIMEOUT).await;
+    assert_eq!(fleet.reached(), "12", "{second}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_step_shows_its_approvers_the_hosts() -> Result<()> {
     let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
     let parameters = json!({"hosts": {"type": "string", "format": "host", "default": "group:web,-host:web3,box"}});
