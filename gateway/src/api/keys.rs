@@ -41,11 +41,16 @@ fn full_scope(text: &str) -> String {
 }
 
 /// Returns the user whose keys are meant, by default the caller. Naming another user is 403, except for administrators,
-/// and for observers who only read, while RBAC is enabled.
+/// and for observers who only read, while RBAC is enabled. A limited token gets no further than an observer.
 fn user<'a>(ctx: &'a RequestContext, given: Option<&'a str>, permission: Permission) -> Result<&'a str> {
     match given.filter(|user| !user.is_empty()) {
         Some(user) if user != ctx.identity.user => {
-            if ctx.gateway.options.auth.access.enabled() && ctx.identity.grants.can_on_all(permission) {
+            let may_change = ctx.identity.permissions.is_none();
+            if ctx.gateway.options.auth.access.enabled()
+                && ctx.identity.grants.can_on_all(permission)
+                && (may_change || permission == Permission::KeyValuePairView)
+            {
+                require_usable(&ctx.identity, permission)?;
                 return Ok(user);
             }
             Err(ApiError::forbidden("\"user\" attribute can only be provided by admins when RBAC is enabled"))

@@ -1,5 +1,6 @@
 //! An action's token has only what the action needs, and reaches nobody else.
 
+use std::collections::BTreeSet;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
@@ -7,7 +8,7 @@ use std::process::Command;
 use anyhow::Result;
 use e2e::ansible::Ansible;
 use e2e::eventually;
-use serde_json::json;
+use serde_json::{Value, json};
 use test_support::TEST_TIMEOUT;
 
 use super::{Site, assert_has, fixed, one_task};
@@ -216,5 +217,111 @@ async fn limited_token_of_an_administrator_has_only_its_permissions() -> Result<
         assert!(response.ends_with(expected) && !response.contains("hunter2"), "{request}: {response}");
     }
     site.ana.get("/v1/user").await?;
+    Ok(())
+}
+
+/// Installs the action `NAME.call`, which runs a command with a token that has only these permissions.
+fn install_caller(site: &Site, name: &str, permissions: &str) -> Result<()> {
+    let manifest = e2e::repo::manifest(name, "1.0.0", &format!("permissions: [{permissions}]\n"));
+    site.write(&format!("{name}/pack.yaml"), manifest)?;
+    site.write(&format!("{name}/actions/call.yaml"), json!({"name": "call", "runner_type": "local-shell-cmd"}))?;
+    site.st2(&format!("pack install ./{name}")).map(drop)
+}
+
+/// Sends a request with the token of an administrator's run of `PACK.call`. Returns the response and its status.
+async fn send(site: &Site, pack: &str, request: &str, body: Value) -> Result<(String, String)> {
+    site.write("body", if body.is_null() { String::new() } else { body.to_string() })?;
+    let cmd = format!(r#"{API}api {request} "$(cat {})""#, site.path("body"));
+    let result = site.outcome(&site.admin, &format!("{pack}.call"), json!({"cmd": cmd})).await?;
+    let (response, status) = result["stdout"].as_str().and_then(|text| text.rsplit_once(' ')).unwrap();
+    Ok((response.to_owned(), status.to_owned()))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn limited_token_leaves_the_maintenance_and_keys_of_others_alone() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    install_caller(&site, "ops", "host_maintain, key_value_pair_list, key_value_pair_set, key_value_pair_delete")?;
+    install_caller(&site, "viewer", "key_value_pair_list, key_value_pair_view")?;
+    for line in ["rbac assign ana admin", "host set web1 --address 127.0.0.1", "host set web2 --address 127.0.0.2"] {
+        site.st2(line)?;
+    }
+    let (reason, key) = (json!({"reason": "disk"}), json!({"name": "own", "value": "hers", "scope": "user"}));
+    for (path, body) in [("/v1/hosts/web1/maintenance", &reason), ("/v1/keys/own", &key)] {
+        assert_has(site.ana.call(reqwest::Method::PUT, path, Some(body)).await?.text, "ana");
+    }
+    for (pack, request, body, expected) in [
+        ("ops", "DELETE /hosts/web1/maintenance", Value::Null, "403"),
+        ("ops", "PUT /hosts/web1/maintenance", reason.clone(), "403"),
+        ("ops", "PUT /hosts/web2/maintenance", reason, "200"),
+        ("ops", "DELETE /hosts/web2/maintenance", Value::Null, "200"),
+        ("ops", "GET '/keys?scope=user&user=ana'", Value::Null, "403"),
+        ("ops", "PUT '/keys/own?user=ana'", key.clone(), "403"),
+        ("ops", "DELETE '/keys/own?scope=user&user=ana'", Value::Null, "403"),
+        ("ops", "PUT '/keys/own?user=st2admin'", key, "200"),
+        ("viewer", "GET '/keys?scope=user&user=ana'", Value::Null, "200"),
+    ] {
+        let (response, status) = send(&site, pack, request, body).await?;
+        assert_eq!(status, expected, "{request}: {response}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn templates_of_a_limited_token_read_only_what_it_may() -> Result<()> {
+    const SECRET: &str = "{{ st2kv.system.pin | decrypt_kv | reverse }}";
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    install_caller(&site, "runner", "action_execute, pool_use")?;
+    install_caller(&site, "viewer", "action_execute, pool_use, key_value_pair_view")?;
+    site.write("ops/config.schema.yaml", "{fixed: {type: string}, keyed: {type: string}, hidden: {secret: true}}")?;
+    site.action("take", "noop", "", json!({"x": {"type": "string"}}))?;
+    site.action("preset", "noop", "", json!({"x": {"type": "string", "default": SECRET}}))?;
+    let notify = |message: String| json!({"on-complete": {"message": message, "routes": ["test"]}});
+    let tell = json!({"name": "tell", "runner_type": "noop", "notify": notify(format!("tell {SECRET}"))});
+    site.write("ops/actions/tell.yaml", tell)?;
+    site.workflow("flow", one_task("ops.take", json!({"x": "<% ctx(x) %>"})))?;
+    for line in ["pack install ./ops", "key set --encrypt pin hunter2", "key set plain 2retnuh"] {
+        site.st2(line)?;
+    }
+    let config = json!({"fixed": "2retnuh", "keyed": "{{ st2kv.system.pin | decrypt_kv }}", "hidden": "hunter2"});
+    assert_has(site.admin.call(reqwest::Method::PUT, "/v1/configs/ops", Some(&config)).await?.text, "keyed");
+    let start = async |pack: &str, body: Value| -> Result<String> {
+        let (response, _) = send(&site, pack, "POST /executions", body).await?;
+        Ok(match serde_json::from_str::<Value>(&response)?["id"].as_str() {
+            Some(id) => site.admin.finished(id, TEST_TIMEOUT).await.to_string(),
+            None => response,
+        })
+    };
+    let take = |x: &str| json!({"action": "ops.take", "parameters": {"x": x}});
+    let stored = site.admin.get("/v1/keys/pin").await?["value"].take();
+    let flow = json!({"action": "ops.flow", "parameters": {"x": "<% st2kv('system.plain') %>"}});
+    for (body, readers) in [
+        (take(SECRET), ["viewer"].as_slice()),
+        (take("{{ st2kv.system.plain }}"), &["viewer"]),
+        (take("{{ config_context.keyed | reverse }}"), &["viewer"]),
+        (take("{{ config_context.fixed }}"), &["runner", "viewer"]),
+        (take("{{ config_context.hidden | reverse }}"), &[]),
+        (take(&format!("{{{{ {stored} | decrypt_kv | reverse }}}}")), &[]),
+        (json!({"action": "core.noop", "pool": "{{ st2kv.system.plain }}"}), &["viewer"]),
+        (json!({"action": "ops.preset"}), &["runner", "viewer"]),
+        (flow, &[]),
+    ] {
+        for pack in ["runner", "viewer"] {
+            let outcome = start(pack, body.clone()).await?;
+            assert_eq!(outcome.contains("2retnuh"), readers.contains(&pack), "{pack}, {body}: {outcome}");
+        }
+    }
+    assert_has(start("runner", take(SECRET)).await?, "key_value_pair_view");
+
+    for pack in ["runner", "viewer"] {
+        start(pack, json!({"action": "core.noop", "notify": notify(format!("{pack} {SECRET}"))})).await?;
+    }
+    start("runner", json!({"action": "ops.tell"})).await?;
+    let notifications = || async {
+        let found = site.admin.get("/v1/triggerinstances?trigger=core.st2.generic.notifytrigger").await.ok()?;
+        let messages = found.as_array()?.iter().filter_map(|event| event["payload"]["message"].as_str());
+        Some(BTreeSet::from_iter(messages.map(str::to_owned))).filter(|messages| messages.len() == 3)
+    };
+    let expected = [format!("runner {SECRET}"), "viewer 2retnuh".to_owned(), "tell 2retnuh".to_owned()];
+    assert_eq!(eventually("all have notified", TEST_TIMEOUT, notifications).await, expected.into());
     Ok(())
 }

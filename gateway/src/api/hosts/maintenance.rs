@@ -11,9 +11,10 @@ use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
 const MAX_REASON_CHARS: usize = 256;
 
 /// Returns the host's maintenance if the caller may neither end nor replace it, because an administrator has started it.
+/// A limited token may change that of its own user, because actions end what other actions have started.
 pub(super) async fn protected<'a>(ctx: &RequestContext, host: &'a Host) -> Result<Option<&'a Maintenance>> {
     let current = host.maintenance_at(ctx.services().now());
-    let Some(current) = current.filter(|_| !ctx.identity.is_admin_for(Permission::HostMaintain)) else {
+    let Some(current) = current.filter(|current| !ctx.identity.is_admin() && current.user != ctx.identity.user) else {
         return Ok(None);
     };
     let is_by_admin = ctx.gateway.options.auth.access.grants(&current.user).await?.is_admin();
@@ -28,7 +29,7 @@ async fn set(ctx: &RequestContext, name: &str, maintenance: Option<Maintenance>)
             checked.name
         )));
     }
-    let is_admin = ctx.identity.is_admin_for(Permission::HostMaintain);
+    let is_admin = ctx.identity.is_admin();
     let edit = |host: &mut Host| {
         if is_admin || host.maintenance == checked.maintenance {
             host.maintenance.clone_from(&maintenance);

@@ -3,7 +3,7 @@
 
 use model::origin::{Chooser, MarksByName};
 use model::runner::Program;
-use model::{Action, Execution, Object, Principal, texts};
+use model::{Action, Execution, ExecutionContext, Object, Principal, texts};
 use serde::{Deserialize, Serialize};
 use store::StoreError;
 
@@ -15,6 +15,14 @@ pub const PERMISSIONS: &str = "permissions";
 pub const OWN_KEYS: &str = "own_keys";
 /// Field of `pack.yaml` that applies the list to the commands of the pack's workflows and rules too.
 pub const COVERS_COMMANDS: &str = "permissions_cover_commands";
+
+/// The permission with which a token's own templates read the datastore.
+const VIEW_KEYS: &str = "key_value_pair_view";
+
+/// Returns `false` if the context has the permissions of a token that may not read keys.
+pub(crate) fn can_view_keys(context: &ExecutionContext) -> bool {
+    !context.permissions.is_present() || context.permissions.texts().iter().any(|name| name == VIEW_KEYS)
+}
 
 /// Returns the permissions that an object lists; `None` if it has no list. Whatever isn't a name permits nothing.
 pub fn listed(object: &Object) -> Option<Vec<String>> {

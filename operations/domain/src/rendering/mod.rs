@@ -4,6 +4,7 @@ pub mod authorship;
 pub mod fixed_settings;
 pub mod pack_config;
 pub(crate) mod plain_data;
+pub(crate) mod token_keys;
 
 use budget::Budget;
 use expr::{Context, DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource, Variables, ViewedSecrets};

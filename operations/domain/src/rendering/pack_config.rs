@@ -162,6 +162,15 @@ pub(crate) async fn masked_settings(services: &Services, of: PackSettings<'_>) -
     masked(services, of.pack, &values).await.map(Some)
 }
 
+/// Removes the settings that are stored as templates, and so may come from keys.
+pub(crate) async fn remove_dynamic(services: &Services, of: PackSettings<'_>, config: &mut Object) -> Result<()> {
+    if !config.is_empty() {
+        let stored = masked_settings(services, of).await?.unwrap_or_default();
+        config.retain(|name, _| stored.get(name).is_some_and(|value| !expr::params::has_template(value)));
+    }
+    Ok(())
+}
+
 /// Removes the settings that are secret now.
 pub(crate) async fn without_secrets(services: &Services, pack: &str, settings: &Object) -> Result<Value> {
     let mut settings = Value::Object(masked(services, pack, settings).await?);

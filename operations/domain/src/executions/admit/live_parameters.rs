@@ -12,7 +12,10 @@ use crate::datastore::DatastoreCaller;
 use crate::executions::basis::deferred_defaults::DeferredDefaults;
 use crate::executions::record::mask;
 use crate::rendering::authorship::limited_authors_of_defaults;
-use crate::rendering::pack_config::{config_for, config_secrets, is_hidden_from, limited_config_context};
+use crate::rendering::pack_config::{
+    config_for, config_secrets, is_hidden_from, limited_config_context, remove_dynamic,
+};
+use crate::rendering::token_keys::with_token_keys;
 use crate::rendering::{self, plain_data};
 use crate::secrets::masking::{Masker, SecretTexts};
 use crate::services::catalog::{Plan, mentions_config};
@@ -48,8 +51,8 @@ struct Rendering<'a> {
 
 /// Renders the parameters, and adds to the request's secrets and untrusted parts.
 ///
-/// The templates of users whom roles limit are rendered first, by themselves. What they yield is untrusted from then on:
-/// a workflow or a re-run would otherwise evaluate it with more rights.
+/// The templates of limited tokens, and of users whom roles limit, are rendered first, by themselves. What they yield is
+/// untrusted from then on: a workflow or a re-run would otherwise evaluate it with more rights.
 pub(super) async fn live_parameters(
     services: &Services,
     plan: &Plan,
@@ -63,7 +66,9 @@ pub(super) async fn live_parameters(
     let key_user = request.requesting_team().or(request.context.datastore_user().map(Principal::parse));
     let reader = DatastoreCaller { user: key_user.unwrap_or(user), trusted: false };
     let (is_limited, authors) = match &request.source {
-        ParameterSource::Caller => (rights::is_limited(services, user).await?, Vec::new()),
+        ParameterSource::Caller => {
+            (request.is_from_limited_token() || rights::is_limited(services, user).await?, Vec::new())
+        }
         ParameterSource::Authors(authors) => {
             let authors = rights::limited(services, authors).await?;
             (!authors.is_empty(), authors)
@@ -196,13 +201,17 @@ impl Rendering<'_> {
         let caller = matches!(self.request.source, ParameterSource::Caller).then_some(self.user);
         let mut writers = Vec::from_iter(authors.iter().map(OwnedPrincipal::as_principal));
         writers.extend(caller.into_iter().chain(self.request.requesting_team()));
-        let config = match self.wants_config && !is_hidden_from(self.services, pack, &writers).await? {
+        let mut config = match self.wants_config && !is_hidden_from(self.services, pack, &writers).await? {
             true if !authors.is_empty() => {
                 config_for(self.services, self.request.settings.of(pack), self.user, authors).await?
             }
             true => limited_config_context(self.services, self.request.settings.of(pack), self.user, authors).await?,
             false => Object::new(),
         };
+        let can_view_keys = self.request.can_view_keys();
+        if !can_view_keys {
+            remove_dynamic(self.services, self.request.settings.of(pack), &mut config).await?;
+        }
         if !config.is_empty() {
             secrets.extend(&config_secrets(self.services, pack, &config).await?);
         }
@@ -211,7 +220,7 @@ impl Rendering<'_> {
         let render = |context: &expr::Context<'_>| {
             let given = GivenParameters { values: &visible, ..given };
             context.requiring_keys(self.request.behavior.requires_keys, |context| {
-                render_templates(self.schemas(), given, context)
+                with_token_keys(context, can_view_keys, |context| render_templates(self.schemas(), given, context))
             })
         };
         let (rendered, decrypted) =

@@ -89,6 +89,7 @@ impl Choice<'_> {
                     settings: request.settings.of(&plan.action.pack),
                     user: self.user(),
                     requires_keys,
+                    can_view_keys: request.pool.named.is_none() || request.can_view_keys(),
                     authors: &authors,
                 };
                 template.render(services, self.variables(parameters, vars)).await?

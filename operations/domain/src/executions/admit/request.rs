@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use super::pool::PoolRequest;
 use super::{ParameterSource, Work};
+use crate::access::token_permissions;
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::secrets::external_secrets::Placeholder;
 use crate::secrets::masking::SecretTexts;
@@ -125,6 +126,16 @@ impl ExecutionRequest {
     /// Returns the user or team that asks for the work.
     pub fn requester<'a>(&'a self, services: &'a Services) -> Principal<'a> {
         self.requesting_team().or(self.context.requester()).unwrap_or(services.system_user())
+    }
+
+    /// Returns `true` if a token with limited permissions has written the parameters.
+    pub fn is_from_limited_token(&self) -> bool {
+        matches!(self.source, ParameterSource::Caller) && self.context.permissions.is_present()
+    }
+
+    /// Returns `false` if a token that may not read keys has written the request's templates.
+    pub fn can_view_keys(&self) -> bool {
+        !self.is_from_limited_token() || token_permissions::can_view_keys(&self.context)
     }
 
     pub fn requesting_team(&self) -> Option<Principal<'_>> {

@@ -6,7 +6,8 @@ use super::{invalid, parse};
 use crate::access::acting::principal_of_pack;
 use crate::datastore::DatastoreCaller;
 use crate::rendering::fixed_settings::PackSettings;
-use crate::rendering::pack_config::limited_config_context;
+use crate::rendering::pack_config::{limited_config_context, remove_dynamic};
+use crate::rendering::token_keys::with_token_keys;
 use crate::{Denial, Result, Services, rendering};
 
 pub(crate) struct PoolTemplate<'a> {
@@ -15,20 +16,27 @@ pub(crate) struct PoolTemplate<'a> {
     pub user: Principal<'a>,
     /// Set if missing keys are errors.
     pub requires_keys: bool,
+    /// Unset if a token that may not read keys has sent it.
+    pub can_view_keys: bool,
     /// Its authors whom roles limit.
     pub authors: &'a [OwnedPrincipal],
 }
 
 impl PoolTemplate<'_> {
     pub async fn render(self, services: &Services, mut vars: JsonMap) -> Result<PoolName> {
-        let Self { text, settings, user, requires_keys, authors } = self;
+        let Self { text, settings, user, requires_keys, can_view_keys, authors } = self;
         if expr::may_read(text, "config_context") {
-            let config = limited_config_context(services, settings, user, authors).await?;
+            let mut config = limited_config_context(services, settings, user, authors).await?;
+            if !can_view_keys {
+                remove_dynamic(services, settings, &mut config).await?;
+            }
             vars.insert("config_context".to_owned(), config.into());
         }
         let reader = DatastoreCaller { user, trusted: false };
         let render = |context: &expr::Context<'_>| {
-            context.requiring_keys(requires_keys, |context| expr::render_text(text, context))
+            context.requiring_keys(requires_keys, |context| {
+                with_token_keys(context, can_view_keys, |context| expr::render_text(text, context))
+            })
         };
         let (rendered, decrypted) = rendering::render_limited(services, reader, authors, &vars, render).await?;
         let failure = |reason: &str| invalid(format!("Failed to render pool \"{text:.200}\": {reason}"));
@@ -49,8 +57,14 @@ pub async fn sensor_pool(services: &Services, sensor: &SensorType) -> Result<Poo
     let team = principal_of_pack(services, &sensor.pack).await?;
     let user = team.as_ref().map_or(services.system_user(), OwnedPrincipal::as_principal);
     let requires_keys = services.catalog.behavior(&sensor.pack).await?.requires_keys;
-    let template =
-        PoolTemplate { text, settings: PackSettings::current(&sensor.pack), user, requires_keys, authors: &[] };
+    let template = PoolTemplate {
+        text,
+        settings: PackSettings::current(&sensor.pack),
+        user,
+        requires_keys,
+        can_view_keys: true,
+        authors: &[],
+    };
     let pool = Box::pin(template.render(services, JsonMap::new())).await?;
     if let (Some(rights), Some(user)) = (services.rbac.rights(), team)
         && !pool.is_default()

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use store::{Query, StoreExt};
 
 use crate::access::rights::limited;
+use crate::access::token_permissions::can_view_keys;
 use crate::datastore::DatastoreCaller;
 use crate::executions::basis::purpose;
 use crate::executions::control::cancel::root_of;
@@ -17,7 +18,8 @@ use crate::executions::record::ancestors::{Ancestor, controlling_ancestors};
 use crate::executions::record::kinds;
 use crate::executions::show::failure::{Failure, MAX_CAUSE_CHARS};
 use crate::executions::show::view;
-use crate::rendering::render_for;
+use crate::rendering::token_keys::with_token_keys;
+use crate::rendering::{render_for, render_limited};
 use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER, pending_instance};
 use crate::{DomainError, Feature, Result, Services};
 
@@ -289,7 +291,14 @@ async fn rendered(services: &Services, execution: &Execution, vars: &JsonMap, te
         Value::String(text) => expr::render_text(text, context).map(Value::from),
         other => expr::render_nested(other, context),
     };
-    let error = match render_for(services, reader, &authors, vars, render).await {
+    let outcome = if has_notify_of_limited_token(services, execution).await? {
+        let can_view_keys = can_view_keys(&execution.context);
+        let render = |context: &expr::Context<'_>| with_token_keys(context, can_view_keys, render);
+        render_limited(services, reader, &authors, vars, render).await
+    } else {
+        render_for(services, reader, &authors, vars, render).await
+    };
+    let error = match outcome {
         Ok((Ok(value), _)) => return Ok(value),
         Ok((Err(error), _)) => error.to_string(),
         Err(error @ DomainError::Store(_)) => return Err(error),
@@ -297,6 +306,15 @@ async fn rendered(services: &Services, execution: &Execution, vars: &JsonMap, te
     };
     tracing::warn!(execution = %execution.id, error, "a notification's template can't be rendered");
     Ok(template.clone())
+}
+
+/// Returns `true` if a token with limited permissions has requested an execution with another `notify` than its action's.
+async fn has_notify_of_limited_token(services: &Services, execution: &Execution) -> Result<bool> {
+    if !execution.context.permissions.is_present() || execution.parent.is_some() || execution.cause.is_some() {
+        return Ok(false);
+    }
+    let action = services.catalog.action(&execution.action).await?;
+    Ok(action.is_none_or(|action| execution.notify.as_ref().and_then(Value::as_object) != Some(&action.notify)))
 }
 
 fn iso(at: Timestamp) -> String {
