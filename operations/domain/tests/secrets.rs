@@ -250,7 +250,8 @@ async fn key_is_changed_and_the_change_goes_on_after_an_interruption() {
         let pair = datastore::get(services, Scope::System, "", "word").await.unwrap().unwrap();
         assert_eq!(datastore::decrypt_value(services, &pair).unwrap(), "hunter2");
     }
-    assert_eq!(rotation.changed, 2);
+    // The key, the execution, and the former key of workflows.
+    assert_eq!(rotation.changed, 3);
     assert!(crypto.key_file().stage() == KeyStage::Settled && crypto.key_file() != former);
     let stored = bench.reread(execution.id).await;
     assert_eq!(shown(&bench, &stored, true).await["parameters"], given);
