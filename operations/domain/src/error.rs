@@ -37,8 +37,7 @@ pub enum DomainError {
     Store(StoreError),
 }
 
-const AUTHORS_PERMISSION: &str =
-    "The author can also allow it with an enum, or with a pattern that lists the accepted characters.";
+const AUTHORS_PERMISSION: &str = "The author can also allow it with an enum, or with a pattern that leaves the caller only letters and digits to choose.";
 
 /// An operation that a user isn't allowed to perform.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

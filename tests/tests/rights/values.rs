@@ -74,12 +74,7 @@ async fn result_of_a_callers_input_is_refused_unless_the_author_permits_that_inp
     let Some(site) = Site::start(&[]).await? else { return Ok(()) };
     let cmd = fixed("echo {{ x | shell_quote }} | tr _ ';'");
     site.action("decode", "local-shell-cmd", "", json!({"cmd": cmd, "x": {"type": "string"}}))?;
-    site.action(
-        "listed",
-        "local-shell-cmd",
-        "",
-        json!({"cmd": cmd, "x": {"type": "string", "pattern": "^[a-z_ ]+$"}}),
-    )?;
+    site.action("listed", "local-shell-cmd", "", json!({"cmd": cmd, "x": {"type": "string", "pattern": "^[a-z_]+$"}}))?;
     for first in ["decode", "listed"] {
         let mut flow = one_task("core.local", json!({"cmd": "echo <% task(first).result.stdout %>"}));
         flow["tasks"]["first"] =
@@ -90,7 +85,7 @@ async fn result_of_a_callers_input_is_refused_unless_the_author_permits_that_inp
     for (action, value, expected) in [
         ("ops.after_decode", "a_echo b", "computed from the caller's input"),
         ("ops.after_decode", "a b", "\"stdout\":\"a b\""),
-        ("ops.after_listed", "a_echo b", "\"stdout\":\"a\\nb\""),
+        ("ops.after_listed", "a_true", "\"stdout\":\"a\""),
     ] {
         site.share(action).await?;
         assert_has(site.outcome(&site.ana, action, json!({"x": value})).await?, expected);

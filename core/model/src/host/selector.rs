@@ -88,7 +88,7 @@ pub fn chosen_items<'v>(value: &'v Value, marks: &Marks) -> Vec<HostItem<'v>> {
                 next += item.len() + 1;
                 let kind_end = start + item.find(':').unwrap_or(item.len());
                 spans.iter().any(|span| {
-                    let is_lent = matches!(span.by, Chooser::Limited(_)) && span.form == Form::Permitted;
+                    let is_lent = matches!((span.by, span.form), (Chooser::Limited(_), Form::Permitted(_)));
                     let end = if is_lent { kind_end } else { start + item.len() };
                     span.range.start < end && start < span.range.end
                 })

@@ -38,8 +38,18 @@ pub enum Form {
     Passed,
     /// The part is computed from the text. Only these signs in it can be the user's.
     Computed(Signs),
-    /// It is a number, or the author has permitted it with a pattern.
-    Permitted,
+    /// It is a number, or the author has limited it with a pattern. The user was still free to place these signs.
+    Permitted(Signs),
+}
+
+impl Form {
+    /// Returns the signs in the part that count as the user's.
+    pub const fn signs(self) -> Signs {
+        match self {
+            Self::Set | Self::Passed => Signs::ALL,
+            Self::Computed(signs) | Self::Permitted(signs) => signs,
+        }
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -210,11 +220,10 @@ impl Marks {
     pub fn computed(&self, value: Option<&Value>) -> Self {
         let mut forms = BTreeMap::<&Chooser, Form>::new();
         for mark in &self.0 {
-            let form = forms.entry(&mark.by).or_insert(Form::Permitted);
+            let form = forms.entry(&mark.by).or_insert(Form::Permitted(Signs::default()));
             *form = match (*form, mark.computed_form(value)) {
-                (Form::Computed(known), Form::Computed(signs)) => Form::Computed(known | signs),
-                (known, Form::Permitted) => known,
-                (_, other) => other,
+                (Form::Permitted(known), Form::Permitted(signs)) => Form::Permitted(known | signs),
+                (known, other) => Form::Computed(known.signs() | other.signs()),
             };
         }
         Self(forms.into_iter().map(|(by, form)| Mark::whole(by.clone(), form)).collect())
@@ -229,10 +238,14 @@ impl Marks {
     }
 
     /// Returns the marks of what a program makes of the value. Nobody knows what that is, unless the author has permitted
-    /// the value.
+    /// the value. Even then, the program may repeat an option, a selector or an address.
     pub fn processed(&self) -> Self {
-        let unknown = self.0.iter().filter(|mark| mark.form != Form::Permitted);
-        Self(unknown.map(|mark| Mark::whole(mark.by.clone(), Form::Computed(Signs::ALL))).collect())
+        let form = |mark: &Mark| match (&mark.by, mark.form) {
+            (Chooser::Limited(_), Form::Permitted(signs)) => signs.contains(':').then_some(mark.form),
+            (_, Form::Permitted(signs)) => Some(Form::Permitted(signs.among("-"))),
+            _ => Some(Form::Computed(Signs::ALL)),
+        };
+        Self(self.0.iter().filter_map(|mark| Some(Mark::whole(mark.by.clone(), form(mark)?))).collect())
     }
 
     /// Returns marks that are few enough to be stored.

@@ -5,6 +5,7 @@
 
 mod composition;
 mod marks;
+mod pattern;
 mod permission;
 mod signs;
 mod stored;

@@ -44,6 +44,11 @@ impl Signs {
         self.0 & Self::of_text(signs).0 != 0
     }
 
+    /// Returns those that are also in a text.
+    pub fn among(self, signs: &str) -> Self {
+        Self(self.0 & Self::of_text(signs).0)
+    }
+
     pub fn without(self, sign: char) -> Self {
         Self(self.0 & !bit(sign))
     }

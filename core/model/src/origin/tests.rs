@@ -9,13 +9,21 @@ fn ana(form: Form) -> Marks {
 
 #[test]
 fn schema_permits_only_what_it_spells_out() {
-    let [listed, permitted, checked] = [Marks::default(), ana(Form::Permitted), ana(Form::Set)];
+    let [listed, permitted, checked] = [Marks::default(), ana(Form::Permitted(Signs::default())), ana(Form::Set)];
+    let with = |signs| ana(Form::Permitted(Signs::of_text(signs)));
     for (schema, value, expected) in [
         (json!({"enum": ["-f"]}), json!("-f"), &listed),
         (json!({}), json!(true), &listed),
         (json!({}), json!(7), &permitted),
         (json!({"pattern": "^--[a-z]+$"}), json!("--force"), &permitted),
-        (json!({"pattern": r"[\w.;]+\.txt"}), json!("a;b.txt"), &permitted),
+        (json!({"pattern": "^--[a-z-]+$"}), json!("--dry-run"), &permitted),
+        (json!({"pattern": r"\w+; \w+\.txt"}), json!("a; b.txt"), &permitted),
+        (json!({"pattern": "^[a-z-]+$"}), json!("my-app"), &permitted),
+        (json!({"pattern": "^[a-z-]+$"}), json!("--version"), &with("-")),
+        (json!({"pattern": "^[a-z./]+$"}), json!("../key"), &with("./")),
+        (json!({"pattern": r"^[\w .;]+$"}), json!("a; id"), &checked),
+        (json!({"pattern": r"^(\w|\s)+$"}), json!("a\nid"), &checked),
+        (json!({"pattern": r"^[\x20-\x7e]+$"}), json!("$(id)"), &checked),
         (json!({"items": {"pattern": "^-[a-z]$"}}), json!(["-f", "-v"]), &permitted),
         (json!({"pattern": "^[a-z]+"}), json!("a;id"), &checked),
         (json!({"pattern": "^[a-z]+$"}), json!("a\n"), &checked),
@@ -23,6 +31,7 @@ fn schema_permits_only_what_it_spells_out() {
         (json!({"pattern": r"^\S+$"}), json!("a;id"), &checked),
         (json!({"pattern": "^[^ ]+$"}), json!("a;id"), &checked),
         (json!({}), json!({"ansible_port": 22}), &checked),
+        (json!({"items": {"choices": ["a"]}}), json!(["a;id"]), &checked),
     ] {
         assert_eq!(&ana(Form::Set).permitted(&schema, &value), expected, "{value} in {schema}");
     }

@@ -16,27 +16,34 @@ pub(super) struct ChosenPart {
     form: Form,
 }
 
+impl ChosenPart {
+    pub const fn is_permitted(&self) -> bool {
+        matches!(self.form, Form::Permitted(_))
+    }
+}
+
 impl<'a> ChosenText<'a> {
     pub fn new(text: &'a str, marks: &Marks) -> Self {
-        let parts = marks.spans(text).into_iter().map(|span| {
-            let signs = match span.form {
-                Form::Computed(signs) => signs,
-                Form::Permitted => Signs::default(),
-                Form::Set | Form::Passed => Signs::ALL,
-            };
-            ChosenPart { range: span.range, signs, form: span.form }
+        let parts = marks.spans(text).into_iter().map(|span| ChosenPart {
+            range: span.range,
+            signs: span.form.signs(),
+            form: span.form,
         });
         Self { text, parts: parts.collect() }
     }
 
     /// Leaves out the parts of these forms that have no text of an author around them.
-    pub fn leave_out_whole(&mut self, forms: &[Form]) {
+    pub fn leave_out_whole(&mut self, is_left_out: impl Fn(Form) -> bool) {
         let is_whole = |range: &Range<usize>| self.text[range.clone()].trim() == self.text.trim();
-        self.parts.retain(|part| !(forms.contains(&part.form) && is_whole(&part.range)));
+        self.parts.retain(|part| !(is_left_out(part.form) && is_whole(&part.range)));
     }
 
+    /// Returns `true` if a range has text that no pattern limits.
     pub fn overlaps(&self, range: Range<usize>) -> bool {
-        self.parts.iter().any(|part| part.range.start < range.end && range.start < part.range.end)
+        self.parts
+            .iter()
+            .filter(|part| !part.is_permitted())
+            .any(|part| part.range.start < range.end && range.start < part.range.end)
     }
 
     /// Returns `true` if the sign at this position is a caller's.

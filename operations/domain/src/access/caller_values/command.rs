@@ -13,7 +13,7 @@ const QUOTING: &str = "'\"\\`^\n\u{2018}";
 
 pub(super) fn misuse(shell: Shell, command: &ChosenText<'_>) -> Option<Misuse> {
     let readings = if command.parts.is_empty() { return None } else { scan(shell, command.text) };
-    if command.parts.iter().any(|part| is_code(command.text, part, &readings)) {
+    if command.parts.iter().any(|part| !part.is_permitted() && is_code(command.text, part, &readings)) {
         return Some(Misuse::Code);
     }
     let mut options = readings.iter().enumerate().filter(|(_, reading)| reading.starts_option);

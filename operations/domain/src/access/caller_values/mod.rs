@@ -23,7 +23,10 @@ pub enum Misuse {
          a variable or through shell_quote"
     )]
     Code,
-    #[error("a program would read it as an option. Remove the leading dash, or ask the author to put -- before it")]
+    #[error(
+        "a program would read it as an option. Remove the leading dash, or ask the author to put -- before it or to pass \
+         it as --NAME=VALUE"
+    )]
     Option,
     #[error("it would name a file on the node. Use another value")]
     File,
@@ -58,7 +61,7 @@ pub const fn is_checked(control: Control) -> bool {
 
 /// Returns what the callers' parts would become in the final value of a parameter.
 pub fn misuse(control: Control, value: &Value, marks: &Marks) -> Option<Misuse> {
-    let marks = marks.clone().filter(|by, form| matches!(by, Chooser::Restricted(_)) && form != Form::Permitted);
+    let marks = marks.clone().filter(|by, _| matches!(by, Chooser::Restricted(_)));
     match value {
         _ if marks.is_empty() => None,
         Value::String(text) => misuse_of_text(control, ChosenText::new(text, &marks)),
@@ -66,7 +69,7 @@ pub fn misuse(control: Control, value: &Value, marks: &Marks) -> Option<Misuse> 
             items.iter().enumerate().find_map(|(at, item)| misuse(control, item, &marks.member(&at.to_string())))
         }
         Value::Object(fields) if control == Control::AnsibleVariables => {
-            let marks = marks.filter(|_, form| !matches!(form, Form::Computed(signs) if !signs.contains('_')));
+            let marks = marks.filter(|_, form| form.signs().contains('_') && !matches!(form, Form::Permitted(_)));
             fields.keys().any(|name| is_ansible_setting(name) && marks.covers_key(name)).then_some(Misuse::Ansible)
         }
         _ => None,
@@ -77,8 +80,8 @@ fn misuse_of_text(control: Control, mut chosen: ChosenText<'_>) -> Option<Misuse
     let text = chosen.text;
     // The purpose of such an action is to run what its caller names, and sharing it says so.
     match control {
-        Control::Command(_) => chosen.leave_out_whole(&[Form::Set, Form::Passed]),
-        Control::AnsiblePath => chosen.leave_out_whole(&[Form::Set]),
+        Control::Command(_) => chosen.leave_out_whole(|form| matches!(form, Form::Set | Form::Passed)),
+        Control::AnsiblePath => chosen.leave_out_whole(|form| matches!(form, Form::Set | Form::Permitted(_))),
         _ => {}
     }
     let option = || (is_option(text) && chosen.holds(0)).then_some(Misuse::Option);

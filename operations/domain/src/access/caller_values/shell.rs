@@ -93,6 +93,10 @@ struct Scanner<'a> {
     is_in_leading_braces: bool,
     /// Set once the simple command has its name.
     has_command: bool,
+    /// Set between `[[` and `]]`, where a comparison of numbers evaluates subscripts.
+    is_in_condition: bool,
+    /// Set once the word has a `[`.
+    has_subscript: bool,
     /// Set after `--`, until the end of the simple command.
     have_options_ended: bool,
     /// The last line of the here-document that is open or begins on the next line, with its context.
@@ -102,6 +106,7 @@ struct Scanner<'a> {
 impl<'a> Scanner<'a> {
     fn continue_word(&mut self, sign: char, before: Context, at: usize) {
         self.word_start.get_or_insert(at);
+        self.has_subscript |= sign == '[';
         match sign {
             // A shell expands `{a,-b}` to two words.
             '{' if before == Context::Bare => self.is_in_leading_braces |= !self.is_in_word,
@@ -123,13 +128,17 @@ impl<'a> Scanner<'a> {
             !is_operator && (self.has_command || word.is_some_and(|word| !is_assignment && !is_keyword(word)));
         self.is_in_word = false;
         self.is_in_leading_braces = false;
+        self.has_subscript = false;
+        self.is_in_condition = word == Some("[[") || (self.is_in_condition && word != Some("]]"));
         precedes_command && !command[at..].trim_start_matches([' ', '\t']).starts_with([';', '\n'])
     }
 
     /// Returns `true` for a sign in single quotes that these don't protect: in backticks, in arithmetic and in `$'…'`.
     fn is_unprotected(&self, sign: char, rest: &str) -> bool {
+        let is_subscript = self.is_in_condition && self.has_subscript;
         self.context == Context::SingleQuotes
             && match sign {
+                '`' | '$' if is_subscript && (sign == '`' || rest.starts_with("$(")) => true,
                 '`' => self.outer.iter().any(|open| open.end == '`' || open.is_arithmetic),
                 '\\' => self.has_escapes || self.outer.iter().any(|open| open.end == '`'),
                 '$' => self.outer.last().is_some_and(|open| open.is_arithmetic) && starts_expansion(rest),

@@ -77,6 +77,8 @@ fn only_the_callers_own_syntax_counts() {
         (POSIX, "NAME=QUOTED run", "a id", None),
         (POSIX, "echo `cat QUOTED`", "`id`", code),
         (POSIX, "echo $(( QUOTED ))", "a[$(id)]", code),
+        (POSIX, "[[ QUOTED -gt 1 ]]", "a[$(id)]", code),
+        (POSIX, "[[ -e a ]] && echo QUOTED", "a[$(id)]", None),
         (POSIX, "echo 'RAW'", r"it'\''s", None),
         (POSIX, "echo RAW", "5$", None),
         (POSIX, r"echo $'a\'b' QUOTED", "a b;", None),

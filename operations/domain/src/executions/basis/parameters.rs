@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use expr::params::{FinalParameters, GivenParameters, ParamError, complete, needs_context};
 use model::execution::file::takes_files;
-use model::origin::{Form, MarksByName};
+use model::origin::{Form, MarksByName, Signs};
 use model::{Action, Execution, Object};
 use serde_json::Value;
 
@@ -142,7 +142,7 @@ impl Plan {
         let mut marks = marks::of_execution(services, execution).await?.of_variables();
         for (name, marks) in marks.iter_mut().filter(|_| !self.is_workflow()) {
             if self.action.parameters.get(name).is_some_and(takes_files) {
-                *marks = std::mem::take(marks).with_forms(|_| Form::Permitted);
+                *marks = std::mem::take(marks).with_forms(|_| Form::Permitted(Signs::default()));
             }
         }
         Ok(marks)

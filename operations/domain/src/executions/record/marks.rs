@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use model::origin::{Chooser, ExecutionMarks, Form, Marks, Signs};
+use model::origin::{Chooser, Composition, ExecutionMarks, Form, Marks, Signs};
 use model::runner::{Control, declared_control};
 use model::{Execution, OwnedPrincipal, has_text};
 use serde_json::Value;
@@ -27,7 +27,7 @@ pub async fn of_execution<'a>(services: &Services, execution: &'a Execution) -> 
                 _ if input.given.contains(name) => Form::Set,
                 None | Some(Control::Value) => Form::Computed(former.signs),
                 // That release has checked it, and knew more about it than its record says.
-                Some(_) => Form::Permitted,
+                Some(_) => Form::Permitted(Signs::default()),
             };
             let callers = former.callers.iter().map(|caller| Marks::whole(Chooser::Restricted(caller.clone()), form));
             callers.collect::<Marks>().add_to(&mut marks.parameters, name);
@@ -108,7 +108,32 @@ impl FormerCallers {
 
     /// Attributes the unrecorded parts of a task's parameter to these users.
     pub fn attribute(&self, marks: Marks, value: &Value) -> Marks {
-        let form = if self.values.contains(value) { Form::Passed } else { Form::Computed(self.signs) };
+        let (found, signs) = match value.as_str() {
+            Some(text) if marks.choosers().any(|(by, _)| *by == Chooser::Unrecorded) => self.find_in(text),
+            _ => (Marks::default(), self.signs),
+        };
+        let form = if self.values.contains(value) { Form::Passed } else { Form::Computed(signs) };
+        Marks::from_iter([self.replace_unrecorded(marks, form), self.replace_unrecorded(found, Form::Passed)])
+    }
+
+    /// Returns the places at which a text has a caller's value in quotes, and the signs that can be a caller's elsewhere.
+    /// An author's command may well have the same signs, and release 0.5.0 has run it.
+    fn find_in(&self, text: &str) -> (Marks, Signs) {
+        let mut marks = Marks::default();
+        let mut rest = text.to_owned();
+        for given in self.values.iter().filter_map(Value::as_str) {
+            let quoted = format!("'{}'", given.replace('\'', r#"'"'"'"#));
+            let parts = Vec::from_iter(text.split(&quoted).map(Value::from));
+            let own = Marks::whole(Chooser::Unrecorded, Form::Passed);
+            marks.extend(Composition::joined(&parts, &Marks::default(), &quoted, &own).into_marks(text).unwrap_or(own));
+            rest = rest.replace(&quoted, "\0");
+        }
+        let rest = squeezed(&rest);
+        let has_trace = self.values.iter().any(|value| has_text(value, &|given| leaves_trace(given, &rest)));
+        (marks, if has_trace { self.signs } else { Signs::default() })
+    }
+
+    fn replace_unrecorded(&self, marks: Marks, form: Form) -> Marks {
         marks.replace_choosers(|by, known| match by {
             Chooser::Unrecorded => {
                 let callers = self.callers.iter().cloned().map(Chooser::Restricted);
@@ -116,5 +141,48 @@ impl FormerCallers {
             }
             other => vec![(other.clone(), known)],
         })
+    }
+}
+
+/// Returns the characters of a text in lowercase, without its spaces.
+fn squeezed(text: &str) -> Vec<char> {
+    text.chars().filter(|sign| *sign != ' ').flat_map(char::to_lowercase).collect()
+}
+
+/// Returns `true` if a [squeezed] text has one of a caller's signs together with one of its neighbors.
+fn leaves_trace(given: &str, text: &[char]) -> bool {
+    let given = squeezed(given);
+    let pairs = BTreeSet::from_iter(given.windows(2).filter(|pair| !pair.iter().all(|sign| sign.is_alphanumeric())));
+    given.len() == 1 || text.windows(2).any(|pair| pairs.contains(pair))
+}
+
+#[cfg(test)]
+mod tests {
+    use model::runner::Shell;
+
+    use super::*;
+    use crate::access::caller_values::{Misuse, misuse};
+
+    #[test]
+    fn former_callers_signs_count_only_where_their_value_has_left_a_trace() {
+        let given = "It's A | Ok; $HOME";
+        let callers = [OwnedPrincipal::parse("ana")].into();
+        let former = FormerCallers {
+            callers,
+            values: vec![given.into()],
+            signs: Signs::of_text(given),
+            ..FormerCallers::default()
+        };
+        for (command, expected) in [
+            ("echo a1 | cat", None),
+            (r#"echo 'It'"'"'s A | Ok; $HOME' | cat"#, None),
+            (r#"echo "'It'"'"'s A | Ok; $HOME'" | cat"#, Some(Misuse::Code)),
+            ("echo its a | ok; $home", Some(Misuse::Code)),
+            ("echo ItsA|Ok", Some(Misuse::Code)),
+        ] {
+            let marks =
+                former.attribute(Marks::whole(Chooser::Unrecorded, Form::Computed(Signs::ALL)), &command.into());
+            assert_eq!(misuse(Control::Command(Shell::Posix), &command.into(), &marks), expected, "{command}");
+        }
     }
 }
