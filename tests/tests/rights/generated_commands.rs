@@ -31,7 +31,7 @@ const EXPRESSIONS: [(&str, &str); 10] = [
     ("X[1:]", "X.substring(1)"),
     ("(X ~ '.log')", "(X + '.log')"),
     ("(X or 'none')", "coalesce(X, 'none')"),
-    ("('%s/a' % X)", "'{0}/a'.format(X)"),
+    ("('%s/a' % X)", "concat(X, '/a')"),
     ("[X, 'b'] | join('+')", "[X, 'b'].join('+')"),
 ];
 

@@ -1,7 +1,9 @@
 //! The marks of a function's result. Those functions that only put their operands together keep the place of each.
 
-use model::origin::{Composition, Marks};
+use model::origin::{Composition, Form, Marks, Signs};
 use serde_json::Value;
+
+use super::rearranging;
 
 #[derive(Debug)]
 pub(super) struct Operand<'t> {
@@ -16,8 +18,17 @@ pub(super) fn marks(function: &str, mut operands: Vec<Operand<'_>>, result: &Val
         Value::String(text) => compose(function, &operands).and_then(|composed| composed.into_marks(text)),
         Value::Array(items) if function == "+" => concatenate(&operands, items),
         Value::Object(_) if function == "+" => merge(&operands, result),
+        Value::Array(_) | Value::Object(_) => rearranging::marks(function, &operands, result),
         _ => None,
     };
+    // A user who makes a filter replace their first character with a dash has put it there.
+    if matches!(function, "replace" | "regex_replace")
+        && result.as_str().is_some_and(|text| text.starts_with('-'))
+        && let Some(text) = operands.first_mut()
+    {
+        let with_dash = |form: Form| Form::Computed(form.signs() | Signs::of_text("-"));
+        text.marks = text.marks.computed(Some(&text.value)).with_forms(with_dash);
+    }
     located.unwrap_or_else(|| match operands.pop() {
         // Without a second operand, the author has added no text.
         Some(only) if operands.is_empty() => only.marks.changed(Some(&only.value)),

@@ -2,7 +2,7 @@
 //!
 //! Jinja and YAQL are parsed into one [form](term), which says what a template reads and how it puts its result together.
 //! After a rendering, [`trace`] uses that form to locate the marked data in the result. Validation has no data, and reads
-//! the same form with [`outline`].
+//! the same form with [`outline()`].
 
 mod assembly;
 mod from_jinja;
@@ -10,6 +10,7 @@ mod from_yaql;
 mod outline;
 mod parameters;
 mod parsing;
+mod rearranging;
 mod statements;
 mod term;
 #[cfg(test)]

@@ -58,6 +58,7 @@ fn jinja_reports_the_ranges_that_a_caller_has_chosen() {
         ("{% set c = own ~ x %}\n  {% if x %}{{ c }}{% endif %}\n", "ls -l«A;b»"),
         ("{{ ([own] + xs)[0] }} {{ ([own] + xs)[-1] }}", "ls -l «b»"),
         ("{{ {'a': own, 'b': x}.a }}", "ls -l"),
+        ("{{ dict({'a': own}, b=x).a }} {{ dict({'a': own}, a=x).a }}", "ls -l «A;b»"),
         ("{{ '-f' if x else x }} {{ table[x] }} {{ table.get(x, x) }}", "-f -v -v"),
         ("{{ table.get('other', x) }} {{ missing | default(x) }}", "«A;b» «A;b»"),
         ("{% macro m(a) %}<{{ a }}>{% endmacro %}{{ m(x) }}{{ m(a=own) }}", "<«A;b»><ls -l>"),
@@ -77,6 +78,8 @@ fn jinja_reports_the_ranges_that_a_caller_has_chosen() {
 fn computed_text_has_only_the_callers_signs() {
     let (_, marks) = render(&"{{ (own ~ ' | ' ~ x) | regex_replace('l', 'm') }}".into());
     assert_eq!(Vec::from_iter(marks.choosers().map(|(_, form)| form)), [Form::Computed(Signs::of_text(";"))]);
+    let (_, marks) = render(&"{{ x | replace('A', '-') }}".into());
+    assert_eq!(Vec::from_iter(marks.choosers().map(|(_, form)| form)), [Form::Computed(Signs::of_text(";-"))]);
 }
 
 #[test]
@@ -121,9 +124,18 @@ fn workflows_report_the_ranges_that_a_caller_has_chosen() {
         ("echo ${#a} {{ ctx('x') }}\n", "echo ${#a} «A;b»\n"),
         ("<% 'echo ' + shell_quote(ctx(x)) + ' | wc' %>", "echo «'A;b'» | wc"),
         ("<% concat(ctx(own), ' ', ctx('' + 'x')) %>", "ls -l «A;b»"),
-        ("<% 'a {0} | b'.format(ctx(x)) %>", "a «A;b» | b"),
+        ("<% zip(['h', 'i'], ctx(xs))[0].join(' ') %>", "h «a|»"),
+        (
+            "<% ['h'].select({h => $, r => ctx(x)}).h.join('') %> <% ['h'].select({r => ctx(x)}).r.join('') %>",
+            "h ‹A;b›",
+        ),
+        ("<% {h => 'h'}.set(c, 'a ' + ctx(x)).h %> <% {h => 'h'}.set(c, 'a ' + ctx(x)).c %>", "h a «A;b»"),
+        (
+            "<% {h => 'h', r => 'r'}.mergeWith({r => ctx(x)}).h %> <% {r => 'r'}.mergeWith({r => ctx(x)}).r %>",
+            "h «A;b»",
+        ),
         ("<% ctx(xs).select($ + 'c').join(' && ') %>", "‹a|c› && ‹bc›"),
-        ("<% [{k => ctx(x), v => '-v'}].where($.k = ctx(x)).v.join('') %>", "‹-v›"),
+        ("<% [{k => ctx(x), v => '-v'}].where($.k = ctx(x)).k.join('') %>", "«A;b»"),
         ("<% [{k => 'A;b', v => '-v'}].where($.k = ctx(x)).v.join('') %>", "-v"),
         ("<% switch(ctx(x) = 'A;b' => '-f', true => ctx(x)) %> <% ctx(table).get(ctx(x)) %>", "-f -v"),
         ("<% let(a => ctx(x)) -> 'b ' + $a %>", "‹b A;b›"),

@@ -154,10 +154,18 @@ impl<'a> Tracer<'a> {
     /// Returns the marks of a list that has a result for each item of the first operand.
     fn locate_items(&self, operands: &[Term], results: &[Value]) -> Option<Marks> {
         let (list, others) = operands.split_first()?;
-        let list = self.operand(list).filter(|_| others.iter().all(|other| self.bound(other).is_empty()))?;
+        let list = self.operand(list)?;
+        let added = match others {
+            [Term { kind: Kind::Map(entries), label: None, .. }] => {
+                entries.iter().map(|(key, member)| Some(self.bound(member).under(key.as_text()?))).collect()
+            }
+            _ => Some(others.iter().map(|other| self.bound(other)).collect::<Marks>()),
+        }?;
         let items = list.value.as_array().filter(|items| items.len() == results.len())?;
-        let of_item =
-            |(at, item): (usize, _)| list.marks.member(&at.to_string()).computed(Some(item)).under(&at.to_string());
+        let of_item = |(at, item): (usize, _)| {
+            let own = list.marks.member(&at.to_string()).computed(Some(item));
+            Marks::from_iter([own, added.clone()]).under(&at.to_string())
+        };
         Some(items.iter().enumerate().map(of_item).collect::<Marks>().bounded(None))
     }
 
