@@ -55,7 +55,7 @@ async fn host_from_a_users_input_needs_that_users_right() -> Result<()> {
     }
     for (number, reached) in [(2, ""), (1, "1")] {
         let host = format!("host:web{number}");
-        fleet.ana.call(Method::PUT, "/v1/keys/target", Some(&json!({"value": host, "scope": "user"}))).await?;
+        fleet.output(fleet.ana.st2(fleet.dir.path()), &format!("key set target {host} --scope user"))?;
         for (action, value) in [
             ("marked", json!([host, null])),
             ("lower", json!(host.to_uppercase())),
@@ -103,12 +103,17 @@ async fn authors_host_needs_no_right_of_the_caller() -> Result<()> {
     fleet.steps("name", json!({"parameters": name, "steps": [on_each(&fleet, json!(["host:{{ x }}"]))]}))?;
     fleet.steps("whole", json!({"parameters": pattern, "steps": [on_each(&fleet, "{{ x }}")]}))?;
     fleet.st2("pack install ./ops")?;
-    for (action, value, reached) in [("ops.name", "web2", "2"), ("ops.whole", "host:web2", "")] {
+    for (action, value, reached) in [
+        ("ops.name", "web2", "2"),
+        ("ops.pattern", "a", "2"),
+        ("ops.whole", "host:web2", ""),
+        ("ops.pattern", "host:web2", ""),
+    ] {
         fleet.share(action).await?;
         let outcome = fleet.outcome(&fleet.ana, action, json!({"x": value})).await?;
         assert_eq!(fleet.reached(), reached, "{action}: {outcome}");
     }
-    for (action, reached) in [("unread", "2"), ("pattern", "2"), ("table", "2"), ("beside", "12")] {
+    for (action, reached) in [("unread", "2"), ("table", "2"), ("beside", "12")] {
         let action = format!("ops.{action}");
         fleet.share(&action).await?;
         let outcome = fleet.outcome(&fleet.ana, &action, json!({"x": "host:web1"})).await?;
@@ -139,6 +144,32 @@ async fn response_is_the_value_of_whoever_gives_it() -> Result<()> {
         assert_eq!(reply.status, 200, "{}", reply.text);
         assert_has(&fleet.admin.finished(&id, TEST_TIMEOUT).await["result"], expected);
         assert_eq!(fleet.reached(), reached, "{host} {word}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn comment_of_an_approval_is_the_deciders_value() -> Result<()> {
+    let Some(fleet) = start().await? else { return Ok(()) };
+    let log = |name: &str, member: &str| {
+        let cmd = format!("{}; : {{{{ steps.ask.result.{member} }}}}", fleet.mark());
+        json!({"name": name, "action": "core.remote", "input": {"hosts": "host:web1", "cmd": cmd}})
+    };
+    let ask = json!({"name": "ask", "approve": {"title": "Go on?"}});
+    fleet.steps("approved", json!({"steps": [ask, log("log", "comment")]}))?;
+    fleet.steps("rejected", json!({"steps": [ask], "on_failure": [log("report", "error")]}))?;
+    fleet.st2("pack install ./ops")?;
+    for (action, is_approved) in [("ops.approved", true), ("ops.rejected", false)] {
+        fleet.share(action).await?;
+        for (comment, reached) in [("ok; id", ""), ("ok", "1")] {
+            let id = fleet.ana.run(action, json!({})).await?;
+            let (inquiry, _) = fleet.question().await?;
+            let response = json!({"id": inquiry, "response": {"approved": is_approved, "comment": comment}});
+            let reply = fleet.ana.call(Method::PUT, &format!("/v1/inquiries/{inquiry}"), Some(&response)).await?;
+            assert_eq!(reply.status, 200, "{}", reply.text);
+            let finished = fleet.admin.finished(&id, TEST_TIMEOUT).await;
+            assert_eq!(fleet.reached(), reached, "{action} with {comment}: {}", finished["result"]);
+        }
     }
     Ok(())
 }

@@ -1,10 +1,11 @@
 //! The marks of a response to an inquiry. Whoever responds chooses values for the workflow, as its caller does.
 
 use model::access::rbac::GrantOrigin;
-use model::origin::{Chooser, Form, Marks};
+use model::origin::{Chooser, Form, Marks, Signs};
 use model::{Execution, OwnedPrincipal, Principal};
 use serde_json::Value;
 
+use super::approval;
 use crate::executions::record::ancestors::ancestors;
 use crate::{Result, Services};
 
@@ -24,12 +25,21 @@ pub(super) async fn of_result(
     }
     let given = inquiry.marks.iter().flat_map(|marks| &marks.parameters);
     let is_schema_chosen = given.clone().any(|(name, _)| name == "schema");
-    let response =
-        response.permitted(if is_schema_chosen { &Value::Null } else { &result["schema"] }, &result["response"]);
+    let is_approval = inquiry.runner_type == approval::RUNNER;
+    let (own, schema) = match (is_approval, is_schema_chosen) {
+        (true, _) => ("comment", &Value::Null),
+        (false, true) => ("response", &Value::Null),
+        (false, false) => ("response", &result["schema"]),
+    };
+    let response = response.permitted(schema, &result[own]);
     // The other members repeat the parameters. That includes the schema, in which an approval quotes them.
     let repeated: Marks = given.map(|(_, marks)| marks.processed()).collect();
     let members = result.as_object().into_iter().flatten().map(|(name, _)| match name.as_str() {
-        "response" => response.clone().under(name),
+        _ if name == own => response.clone().under(name),
+        // A rejection quotes the comment.
+        "error" if is_approval => {
+            response.clone().with_forms(|_| Form::Computed(Signs::of_value(&result[own]).decoded())).under(name)
+        }
         _ => repeated.clone().under(name),
     });
     Ok(Some(members.collect::<Marks>().bounded(Some(result))))
