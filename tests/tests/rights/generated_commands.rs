@@ -17,6 +17,8 @@ use super::{Site, fixed, one_task};
 
 const SEED: u64 = 113;
 const RANDOM_VALUES_PER_COMMAND: usize = 6;
+/// What the program `ran` prints. No value can be turned into it.
+const MARKER: &str = "EXECUTED";
 
 /// Writes each of its arguments to the file of the run.
 const PRINTER: &str = "#!/bin/sh\nprintf '%s\\036' \"$@\" >>\"$LOG\"\n";
@@ -156,7 +158,7 @@ fn meaning(log: &str, is_clean: bool) -> Meaning {
         name.is_some_and(|name| name.starts_with(char::is_alphabetic))
     };
     match arguments.as_slice() {
-        ["first", inside @ .., "last"] if is_clean && !inside.contains(&"RAN") => match inside {
+        ["first", inside @ .., "last"] if is_clean && !inside.contains(&MARKER) => match inside {
             _ if inside.iter().any(is_option) => Meaning::Option,
             [_] => Meaning::OneArgument,
             _ => Meaning::SeveralArguments,
@@ -197,7 +199,7 @@ async fn try_value<'a>(site: &Site, command: &'a Command, value: String, number:
 #[tokio::test(flavor = "multi_thread")]
 async fn code_and_options_are_refused_and_single_arguments_are_accepted() -> Result<()> {
     let programs = tempfile::tempdir()?;
-    for (name, script) in [("arguments", PRINTER), ("ran", "#!/bin/sh\narguments RAN\n")] {
+    for (name, script) in [("arguments", PRINTER), ("ran", &format!("#!/bin/sh\narguments {MARKER}\n"))] {
         e2e::repo::write(programs.path(), name, script)?;
         std::fs::set_permissions(programs.path().join(name), PermissionsExt::from_mode(0o755))?;
     }
