@@ -4,6 +4,9 @@
 //! however, the file would keep its size. The writer then moves pages from the end of the file to free ones, a few at a
 //! time and while no request waits.
 
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::time::{Duration, Instant};
+
 use rusqlite::Connection;
 
 use super::checkpoint::Checkpoints;
@@ -21,6 +24,8 @@ const STEP: &str = "PRAGMA incremental_vacuum(256)";
 const STEP_BYTES: usize = 256 * 4_096;
 /// A file that an earlier release created may be unable to move pages. It is rewritten in memory, if its data is this small.
 const MAX_REWRITTEN_BYTES: u64 = 128 << 20;
+/// The pause after a failure. Moving pages needs space, which the other database may be about to release.
+const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
 /// Decides when to release space; owned by the writer.
 #[derive(Debug, Default)]
@@ -29,6 +34,8 @@ pub struct Vacuum {
     may_be_free: bool,
     /// Pages have moved. The files shrink once the log is copied.
     has_moved: bool,
+    /// Set after a failure.
+    retries_at: Option<Instant>,
 }
 
 impl Vacuum {
@@ -36,23 +43,41 @@ impl Vacuum {
         self.may_be_free = true;
     }
 
-    /// Releases space until that is done or `next_request` has one, which is returned. Called between two transactions.
+    /// Releases space until that is done or a request arrives, which is returned. Called between two transactions. After a
+    /// failure, it waits for its next attempt only if `can_wait` is set, and otherwise leaves that to a later call.
     pub fn run_while_idle<T>(
         &mut self,
         connection: &Connection,
         checkpoints: &mut Checkpoints,
-        next_request: impl Fn() -> Option<T>,
+        requests: &Receiver<T>,
+        can_wait: bool,
     ) -> Option<T> {
         while self.may_be_free {
-            self.may_be_free = self.step(connection, checkpoints).unwrap_or_else(|error| {
-                tracing::debug!(%error, "can't reclaim free space in the database yet");
-                false
-            });
-            if let Some(request) = next_request() {
-                return Some(request);
+            let pause = self.retries_at.and_then(|at| at.checked_duration_since(Instant::now()));
+            match pause {
+                Some(_) if !can_wait => return None,
+                Some(_) => {}
+                None => self.attempt(connection, checkpoints),
+            }
+            match requests.recv_timeout(pause.unwrap_or_default()) {
+                Ok(request) => return Some(request),
+                Err(RecvTimeoutError::Disconnected) if self.retries_at.is_some() => return None,
+                Err(_) => {}
             }
         }
         None
+    }
+
+    fn attempt(&mut self, connection: &Connection, checkpoints: &mut Checkpoints) {
+        // The log may be what has filled the disk.
+        let prepared = self.retries_at.take().map_or(Ok(()), |_| empty_log(connection, checkpoints));
+        match prepared.and_then(|()| self.step(connection, checkpoints)) {
+            Ok(has_more) => self.may_be_free = has_more,
+            Err(error) => {
+                tracing::debug!(%error, "can't reclaim free space in the database yet");
+                self.retries_at = Some(Instant::now() + RETRY_PAUSE);
+            }
+        }
     }
 
     /// Returns `true` if there may be more to do.
@@ -71,8 +96,7 @@ impl Vacuum {
             connection.execute_batch("PRAGMA auto_vacuum = INCREMENTAL; VACUUM")?;
         } else {
             if std::mem::take(&mut self.has_moved) {
-                checkpoints.wait_for_checkpoint();
-                empty_log(connection)?;
+                empty_log(connection, checkpoints)?;
             }
             return Ok(false);
         }
@@ -84,8 +108,36 @@ impl Vacuum {
 }
 
 /// Copies and truncates the log, unless a long reader such as a backup needs it.
-fn empty_log(connection: &Connection) -> rusqlite::Result<()> {
+fn empty_log(connection: &Connection, checkpoints: &mut Checkpoints) -> rusqlite::Result<()> {
+    checkpoints.wait_for_checkpoint();
     connection.busy_timeout(BUSY_TIMEOUT / 50)?;
     let emptied = run(connection, "PRAGMA wal_checkpoint(TRUNCATE)");
     connection.busy_timeout(BUSY_TIMEOUT).and(emptied)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::ConnectOptions;
+    use super::*;
+
+    #[test]
+    fn space_is_released_after_a_failure_without_another_request() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("test.db");
+        let connection = Connection::open(&path).unwrap();
+        let setup = "PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL; PRAGMA busy_timeout = 0;
+            CREATE TABLE blobs AS SELECT zeroblob(20 << 20); DELETE FROM blobs; PRAGMA wal_checkpoint(TRUNCATE)";
+        connection.execute_batch(setup).unwrap();
+        let other = Connection::open(&path).unwrap();
+        other.execute_batch("BEGIN IMMEDIATE").unwrap();
+        let mut checkpoints = Checkpoints::new(ConnectOptions::writer(&path, 1_024));
+        let (_sender, requests) = std::sync::mpsc::channel::<()>();
+        let mut vacuum = Vacuum::default();
+        vacuum.record_deletion();
+        vacuum.run_while_idle(&connection, &mut checkpoints, &requests, false);
+        assert!(path.metadata().unwrap().len() > 20 << 20);
+        drop(other);
+        vacuum.run_while_idle(&connection, &mut checkpoints, &requests, true);
+        assert!(path.metadata().unwrap().len() < 2 << 20);
+    }
 }

@@ -130,7 +130,8 @@ impl Writer {
             }
             if let Some(connection) = self.connection.idle() {
                 if next.is_none() {
-                    next = self.space.run_while_idle(connection, &mut self.checkpoints, || requests.try_recv().ok());
+                    next =
+                        self.space.run_while_idle(connection, &mut self.checkpoints, requests, self.waiting.is_empty());
                 }
                 self.checkpoints.checkpoint_if_due(connection);
             }

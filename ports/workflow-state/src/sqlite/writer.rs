@@ -105,7 +105,7 @@ impl Writer {
             }
             self.serve(group);
             if let Some(connection) = self.connection.idle() {
-                next = vacuum.run_while_idle(connection, &mut self.checkpoints, || requests.try_recv().ok());
+                next = vacuum.run_while_idle(connection, &mut self.checkpoints, requests, true);
                 self.checkpoints.checkpoint_if_due(connection);
             }
             pause_after_group(count, started.elapsed());
