@@ -17,7 +17,7 @@ use super::{Site, fixed, one_task};
 
 const SEED: u64 = 113;
 const RANDOM_VALUES_PER_COMMAND: usize = 6;
-/// What the program `ran` prints. No value can be turned into it.
+/// The output of the program `ran`. No value can be turned into it.
 const MARKER: &str = "EXECUTED";
 
 /// Writes each of its arguments to the file of the run.

@@ -1,4 +1,4 @@
-//! What a schema's `pattern` says about the signs in a text.
+//! The signs of a text that a schema's `pattern` permits.
 //!
 //! Most patterns were written to catch mistakes. A sign is the author's only if the pattern has it outside a character class,
 //! like the dashes in `^--[a-z]+$`.
