@@ -15,6 +15,9 @@ use serde_json::{Value, json};
 
 use super::support::{Gates, TEST_TIMEOUT, add_workflow, assert_ends_as, until_reason};
 
+/// The first data format whose nodes know steps and the approval policy.
+const STEPS_FORMAT: u64 = 10;
+
 const WORKLOADS: [WorkloadKind; 9] = [
     WorkloadKind::Executions,
     WorkloadKind::Rules,
@@ -65,8 +68,9 @@ async fn waiting_work_survives_a_rolling_upgrade() -> Result<()> {
     let files = json!({"files": {"actions/a.yaml": "{name: a, steps: [{name: b, run: date}]}"}});
     first.post("/v1/packs", &json!({"ref": "late", "edition": 2})).await?;
     let add_steps = || first.call(Method::PUT, "/v1/packs/late/files", Some(&files));
-    let refused = add_steps().await?;
-    assert!(refused.text.contains("until all nodes"), "{refused:?}");
+    let reply = add_steps().await?;
+    let knows_steps = former_format >= STEPS_FORMAT;
+    assert!(if knows_steps { reply.status == 200 } else { reply.text.contains("until all nodes") }, "{reply:?}");
 
     lab.stop(zoned, TEST_TIMEOUT).await?;
     let waiting = first.post("/v1/executions", &json!({"action": "core.noop", "pool": "dmz"})).await?;
@@ -87,11 +91,13 @@ async fn waiting_work_survives_a_rolling_upgrade() -> Result<()> {
     assert_eq!(add_steps().await?.status, 200);
     let policy = json!({"pack": "late", "name": "ask", "resource_ref": "late.a", "policy_type": "action.approval", "parameters": {}});
     first.post("/v1/policies", &policy).await?;
-    lab.stop(zoned, TEST_TIMEOUT).await?;
-    lab.options.bin_dir = former;
-    lab.launch(zoned)?;
-    let is_refused = || async { lab.nodes[zoned].log().contains("format 2").then_some(()) };
-    eventually("the former release refuses data with a safeguard", TEST_TIMEOUT, is_refused).await;
+    if !knows_steps {
+        lab.stop(zoned, TEST_TIMEOUT).await?;
+        lab.options.bin_dir = former;
+        lab.launch(zoned)?;
+        let is_refused = || async { lab.nodes[zoned].log().contains("format 2").then_some(()) };
+        eventually("the former release refuses data with a safeguard", TEST_TIMEOUT, is_refused).await;
+    }
     Ok(fs::remove_dir_all(shared)?)
 }
 
