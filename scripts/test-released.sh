@@ -76,6 +76,9 @@ part_e2e() {
     build_release
     export SQUALL_TEST_SERVERS_DIR=$PWD/target/released-servers SQUALL_TEST_REQUIRE_SERVERS=1
     export SQUALL_TEST_BIN_DIR=$programs SQUALL_TEST_SKIPPED=$results/e2e/skipped.txt
+    # The release's tree has no history from which its packages could take their date.
+    SOURCE_DATE_EPOCH=$(git log -1 --format=%ct "$release")
+    export SOURCE_DATE_EPOCH
     # The tests look for the recordings of StackStorm beside their tree.
     ln -sfn "$(dirname "$PWD")/shared" "$released/shared"
     trap '"$former/servers" down --dir "$SQUALL_TEST_SERVERS_DIR"' EXIT
