@@ -22,7 +22,7 @@ start_host() { # number
     ip -n "$(host_name "$1")" address add "$(host_address "$1")/24" dev eth0
     ip link set "lab$1" up
     mountpoint -q "$dir/root" ||
-        mount -t overlay -o "lowerdir=$LAB_DIR/base,upperdir=$dir/disk,workdir=$dir/work" squall-lab "$dir/root"
+        mount -t overlay -o "lowerdir=$LAB_DIR/booted/,upperdir=$dir/disk,workdir=$dir/work" squall-lab "$dir/root"
     if [ -n "$LAB_DATA_SIZE" ] && ! mountpoint -q "$dir/data"; then
         mkdir -p "$dir/data"
         mount -t tmpfs -o "size=$LAB_DATA_SIZE" squall-lab "$dir/data"

@@ -3,7 +3,8 @@
 # `on` waits until all services have started, and `boot` doesn't. `dir` shows where everything is.
 #
 # local.env beside this file may set:
-#   LAB_DIR (/var/lib/squall-lab)                 base system, disks of the hosts, cache of packages
+#   LAB_DIR (/var/lib/squall-lab)                 base systems, disks of the hosts, cache of packages
+#   LAB_RELEASE (trixie)                          Debian's release for `base` and `up`: trixie is 13, bookworm is 12
 #   LAB_MIRROR (http://deb.debian.org/debian)     where Debian's packages come from
 #   LAB_CPU_SHARES (1024)                         weight of all hosts together against the rest of the machine
 #   LAB_DATA_SIZE                                 size of a file system in memory for each host's /var/lib/squall
@@ -14,10 +15,11 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck disable=SC1091
 [ ! -f "$here/local.env" ] || . "$here/local.env"
 LAB_DIR=${LAB_DIR:-/var/lib/squall-lab}
+LAB_RELEASE=${LAB_RELEASE:-trixie}
 LAB_MIRROR=${LAB_MIRROR:-http://deb.debian.org/debian}
 LAB_CPU_SHARES=${LAB_CPU_SHARES:-1024}
 LAB_DATA_SIZE=${LAB_DATA_SIZE:-}
-export LAB_DIR LAB_MIRROR LAB_CPU_SHARES LAB_DATA_SIZE
+export LAB_DIR LAB_RELEASE LAB_MIRROR LAB_CPU_SHARES LAB_DATA_SIZE
 
 # shellcheck source=base.sh
 . "$here/base.sh"
@@ -45,8 +47,10 @@ await_end() { # process
 
 up() { # number of hosts
     local i
-    [ -d "$LAB_DIR/base" ] || make_base
+    [ -d "$LAB_DIR/base-$LAB_RELEASE" ] || make_base
     down
+    # Hosts that are started or replaced later keep this release.
+    ln -sfn "base-$LAB_RELEASE" "$LAB_DIR/booted"
     install -d -m 1777 "$LAB_DIR/shared"
     create_network
     start_package_cache
