@@ -46,5 +46,7 @@ def cluster_of(module, node):
 
 
 def quorum_queues(module, node):
-    rows = query(module, node, "list_queues", "name", "members", "online")
-    return [Queue(row["name"], frozenset(row["members"]), frozenset(row["online"])) for row in rows if row["members"]]
+    rows = query(module, node, "list_queues", "name", "type", "members", "online")
+    # RabbitMQ 4 lists members for classic queues, too.
+    quorum = [row for row in rows if row["type"] == "quorum"]
+    return [Queue(row["name"], frozenset(row["members"]), frozenset(row["online"])) for row in quorum]

@@ -8,6 +8,7 @@ galaxy_info:
     - name: Debian
       versions:
         - bookworm
+        - trixie
     - name: EL
       versions:
         - "9"

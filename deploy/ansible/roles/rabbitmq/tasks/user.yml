@@ -1,11 +1,12 @@
 ---
 # While nodes use the user's former password, the new one goes to an interim user.
+# RabbitMQ 4 reads the password from its input only if the command has no option.
 - name: List the users, and try the password
   ansible.builtin.shell:
     cmd: |
       set -e
-      rabbitmqctl --quiet list_users --no-table-headers </dev/null
-      rabbitmqctl --quiet authenticate_user {{ rabbitmq_user | quote }} >/dev/null 2>&1 || echo "refused $?"
+      timeout 120 rabbitmqctl --quiet list_users --no-table-headers </dev/null
+      timeout 120 rabbitmqctl authenticate_user {{ rabbitmq_user | quote }} >/dev/null 2>&1 || echo "refused $?"
     stdin: "{{ rabbitmq_password }}"
   register: rabbitmq_users
   changed_when: false

@@ -8,5 +8,6 @@ galaxy_info:
     - name: Debian
       versions:
         - bookworm
+        - trixie
 dependencies:
   - role: squall.squall.settings
