@@ -24,6 +24,18 @@ add_user() {
     for i in 1 2 3; do on "$i" 'cat >>/var/lib/squall/htpasswd' <<<"$line"; done
 }
 
+has_address() { # number of the host
+    on "$1" "ip -brief address | grep -qF ' $address/'"
+}
+
+address_follows_the_balancer() {
+    local host
+    for host in 1 2 3; do ! has_address $host || break; done
+    has_address "$host" && on "$host" systemctl stop haproxy &&
+        eventually curl -fsS -m 5 --noproxy '*' --cacert "$authority" "https://$address/healthz/serving" &&
+        ! has_address "$host" && on "$host" systemctl start haproxy
+}
+
 step "pack MongoDB" pack_mongodb
 fresh_hosts 3
 install_collection
@@ -40,4 +52,5 @@ for host in 1 2 3; do
     step "it has the same users and SSH key" test "$(logins $host)" = "$before"
     step "the user logs in there" on $host st2 auth ana -p secret
 done
+step "the virtual address leaves a load balancer that has stopped" address_follows_the_balancer
 step "the doctor is content" eventually doctor_is_content

@@ -10,6 +10,12 @@
 - name: Configure keepalived
   squall.squall.files:
     files:
+      - path: "{{ loadbalancer_check }}"
+        content: |
+          #!/bin/sh
+          # Written by Ansible.
+          exec /usr/bin/systemctl is-active --quiet {{ loadbalancer_program }}
+        mode: "0755"
       - path: /etc/keepalived/keepalived.conf
         content: "{{ lookup('ansible.builtin.template', 'keepalived.conf.j2') }}"
     read_by: keepalived

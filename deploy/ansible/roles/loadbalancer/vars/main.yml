@@ -9,3 +9,5 @@ loadbalancer_names: >-
       + groups['loadbalancer'] | default([]) | map('extract', squall_addresses) | list) | select | map('lower') | unique | list }}
 # Without it, SELinux only allows connections to a few ports.
 loadbalancer_selinux_boolean: "{{ 'haproxy_connect_any' if loadbalancer_program == 'haproxy' else 'httpd_can_network_connect' }}"
+# SELinux lets keepalived's checks call systemctl only from a script in this directory.
+loadbalancer_check: /usr/libexec/keepalived/squall-check-balancer
