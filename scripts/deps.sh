@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Installs missing programs for building (`build`), packages (`dist`, optionally with the processor `x86_64` or `aarch64`),
 # the Helm chart (`chart`), a trial cluster (`cluster`), the fault lab (`jepsen`), lints (`lint`), tests (`test`), those in a
-# virtual machine (`cgroups`), on booted hosts (`hosts`) or in Kubernetes (`kubernetes`). The packages of Debian and Ubuntu
-# need root or sudo. Programs that they lack come from conda-forge, and go to ~/.cache/squall.
+# virtual machine (`cgroups`), on booted hosts (`hosts`), behind load balancers (`balancers`) or in Kubernetes (`kubernetes`).
+# The packages of Debian and Ubuntu need root or sudo. Programs that they lack come from conda-forge,
+# and go to ~/.cache/squall.
 #
 # Tests run against other versions of the servers if variables name them, with the versions of conda-forge:
 #   SQUALL_TEST_MONGODB_VERSION (5.0 to 8.3), SQUALL_TEST_RABBITMQ_VERSION (3.10 to 4.2),
@@ -78,6 +79,11 @@ fi
 if [ "$what" = hosts ]; then
     for program in debootstrap systemd-nspawn:systemd-container ip:iproute2 apt-cacher-ng ssh:openssh-client openssl; do
         command -v "${program%:*}" >/dev/null || packages+=("${program#*:}")
+    done
+fi
+if [ "$what" = balancers ]; then
+    for program in haproxy nginx ip:iproute2 openssl; do
+        PATH=$PATH:/usr/sbin command -v "${program%:*}" >/dev/null || packages+=("${program#*:}")
     done
 fi
 if [ "$what" = dist ]; then
@@ -187,6 +193,10 @@ if [[ $what =~ ^(chart|kubernetes|test)$ ]]; then
 fi
 if [ "$what" = test ] && [ ! -x "$cache/powershell/bin/pwsh" ]; then
     conda_install "$cache/powershell" powershell=7.6.6 || echo "PowerShell can't be installed, so its tests are skipped" >&2
+fi
+# Unlike Debian 12's sshd, this one bans clients after failed logins.
+if [ "$what" = test ] && [ ! -x "$cache/openssh-10.5p1/bin/sshd" ]; then
+    conda_install "$cache/openssh-10.5p1" openssh=10.5p1 || echo "OpenSSH 10 can't be installed, so its tests are skipped" >&2
 fi
 if [ "$what" = kubernetes ] && [ ! -x "$kubernetes_dir/bin/kubelet" ]; then
     conda_install "$kubernetes_dir" kubernetes-{server,node,client}="$kubernetes_version" coredns=1.8.4

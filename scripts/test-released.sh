@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks today's programs against the last release; tests/released/README.md describes how.
-#   scripts/test-released.sh [PART...]    openapi, sdk, manual, usages, e2e, upgrade; all by default
+#   scripts/test-released.sh [PART...]    openapi, sdk, manual, usages, e2e, upgrade, balancers; all by default
 #   scripts/test-released.sh quick        openapi, a sample of usages, and the tests of sdk and manual that differ from today's
 #   scripts/test-released.sh record       records the release's OpenAPI document and its results of the usages
 # The programs are those in `SQUALL_TEST_BIN_DIR`, by default the debug build. ONLY=REGEX selects end-to-end tests.
@@ -15,6 +15,8 @@ cd "$(dirname "$0")/.."
 . scripts/resume.sh
 # shellcheck source=scripts/last-release.sh
 . scripts/last-release.sh
+# shellcheck source=scripts/venv.sh
+. scripts/venv.sh
 
 programs=${SQUALL_TEST_BIN_DIR:-$CARGO_TARGET_DIR/debug}
 results=$PWD/target/results/released
@@ -76,6 +78,8 @@ part_e2e() {
     build_release
     export SQUALL_TEST_SERVERS_DIR=$PWD/target/released-servers SQUALL_TEST_REQUIRE_SERVERS=1
     export SQUALL_TEST_BIN_DIR=$programs SQUALL_TEST_SKIPPED=$results/e2e/skipped.txt
+    # Its tests expect a host that is gone to be given up within a minute.
+    export SQUALL_RUNNERS__CONFIRMATION_TIMEOUT=1s
     # The release's tree has no history from which its packages could take their date.
     SOURCE_DATE_EPOCH=$(git log -1 --format=%ct "$release")
     export SOURCE_DATE_EPOCH
@@ -106,12 +110,21 @@ part_upgrade() {
         -E 'test(/^operators::upgrade::/)'
 }
 
+part_balancers() {
+    local ansible=$CARGO_TARGET_DIR/debian-ansible-venv
+    scripts/deps.sh balancers
+    build_programs
+    (flock 9 && venv_install "$ansible" ansible-core==2.14.18) 9>"$ansible.lock"
+    PATH=$PATH:$ansible/bin PYTHONPATH=$PWD/tests/manual unshare --net sh -c 'ip link set lo up && exec "$@"' - \
+        python3 tests/released/balancers.py "$former" "$programs"
+}
+
 is_quick=false
 if [ "$*" = quick ]; then
     is_quick=true
     set -- openapi sdk manual usages
 fi
-[ $# -gt 0 ] || set -- openapi sdk manual usages e2e upgrade
+[ $# -gt 0 ] || set -- openapi sdk manual usages e2e upgrade balancers
 if ! declare -F "${@/#/part_}" >/dev/null; then
     sed -n '2,6s/^# //p' scripts/test-released.sh >&2
     exit 2
