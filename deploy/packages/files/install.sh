@@ -1,5 +1,6 @@
 #!/bin/sh
 # Installs Squall on this machine: programs below /usr/local, the configuration in /etc/squall, a systemd unit.
+# A running node restarts once its actions have ended.
 # `./install.sh --remove` removes the programs and the unit; configuration and data stay.
 set -eu
 cd "$(dirname "$0")/files"
@@ -40,7 +41,12 @@ if [ -n "$running" ]; then
     service=squall.service
     if systemctl is-enabled --quiet squall-api.service 2>/dev/null; then service=squall-api.service; fi
     systemctl enable $service
-    systemctl restart $service
+    # A node that is older than 0.5.0, or isn't ready, can't wait for its actions.
+    verb=reload-or-restart
+    /usr/local/bin/squall restart --status >/dev/null 2>&1 || [ $? != 3 ] || verb=restart
+    systemctl is-active --quiet $service || verb=restart
+    systemctl $verb $service
+    [ $verb = restart ] || /usr/local/bin/squall restart --status || true
     echo "Squall runs on this machine. Log in: st2 login st2admin -p \"\$(cat /var/lib/squall/admin-password)\""
 else
     echo "Start Squall: squall server --config /etc/squall/squall.toml"
