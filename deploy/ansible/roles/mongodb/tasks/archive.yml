@@ -27,9 +27,3 @@
       - path: /etc/systemd/system/mongod.service
         content: "{{ lookup('ansible.builtin.template', 'mongod.service.j2') }}"
   notify: Restart MongoDB
-
-- name: Rotate the log
-  squall.squall.files:
-    files:
-      - path: /etc/logrotate.d/mongod
-        content: "{{ lookup('ansible.builtin.template', 'logrotate.j2') }}"

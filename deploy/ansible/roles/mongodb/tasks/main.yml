@@ -14,6 +14,9 @@
   ansible.builtin.include_tasks: archive.yml
   when: mongodb_archive | length > 0
 
+- name: Look after the running server
+  ansible.builtin.import_tasks: service.yml
+
 - name: Write the secret that the members share
   squall.squall.files:
     files:
