@@ -18,4 +18,5 @@ if [ "$(cat "$tools/clean" 2>/dev/null)" = "$content" ]; then exit; fi
 export ANSIBLE_COLLECTIONS_PATH=$work ANSIBLE_HOME=$work/home PATH=$tools/bin:$PATH PYTHONWARNINGS=ignore
 ansible-lint --offline --nocolor -q
 ansible-playbook -i localhost, tests/distributions.yml </dev/null >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
+PYTHONPATH=$work python -B -m unittest discover --quiet --start-directory tests
 echo "$content" >"$tools/clean"

@@ -8,6 +8,8 @@ all:
     squall_packages_dir: target/dist
     # Back up the cluster as one checked archive instead of dumps of its databases.
     squall_backup_archive: true
+    # On Debian 13, for which MongoDB 7.0 has no packages: a tar archive with bin/mongod, as a path or URL.
+    # mongodb_archive: mongodb.tar.gz
     # A free address in the machines' network, which moves to a machine that works.
     # loadbalancer_virtual_address: 10.0.0.10
   hosts:

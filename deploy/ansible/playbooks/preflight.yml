@@ -5,6 +5,7 @@
   hosts: "{{ groups | select('in', ['squall', 'mongodb', 'rabbitmq', 'postgresql', 'redis', 'zookeeper'] + squall_more_groups | default([])) | list }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   vars:
     squall_without_majority: "{{ groups | squall.squall.without_majority(node | default(''), squall_state.down) }}"
     squall_checks:
@@ -54,6 +55,8 @@
           PostgreSQL has separate databases on {{ squall_state.with_databases | join(', ') }}. A host that becomes a
           standby must have none.
     squall_obstacles: "{{ squall_checks | selectattr('operations', 'contains', squall_operation) | selectattr('fails') | map(attribute='reason') | list }}"
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Survey the hosts
       ansible.builtin.import_role:
@@ -66,6 +69,13 @@
         fail_msg: "Nothing was changed. {{ squall_obstacles | join(' ') }}"
         quiet: true
       run_once: true
+
+    - name: Check the hosts' systems
+      ansible.builtin.import_role:
+        name: squall.squall.host
+        tasks_from: preflight
+      any_errors_fatal: true
+      when: squall_operation == 'install'
 
     - name: Check that MongoDB's archive is on the controller
       ansible.builtin.assert:
@@ -83,12 +93,6 @@
       when:
         - squall_operation in ['install', 'upgrade'] and 'squall' in group_names
         - squall_operation == 'upgrade' or squall_version != 'present' or host_survey.found.version == ''
-
-    - name: Check Patroni's version
-      ansible.builtin.import_role:
-        name: squall.squall.postgresql
-        tasks_from: preflight
-      when: squall_operation == 'install' and 'postgresql' in group_names and squall_state.postgresql_replicated
 
     - name: Group the hosts that answer
       ansible.builtin.group_by:

@@ -7,6 +7,8 @@
   gather_facts: false
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
+  vars_files:
+    - ../roles/host/vars/main.yml
   roles:
     - squall.squall.settings
   tasks:
@@ -21,6 +23,21 @@
         - { name: Rocky, major: "9", expected: "7.0" }
         - { name: Ubuntu, major: "22", expected: "7.0" }
         - { name: Ubuntu, major: "24", expected: "8.0" }
+
+    - name: MongoDB's repository is used only where it has that version
+      ansible.builtin.assert:
+        that: host_has_mongodb_repository == item.expected
+        quiet: true
+      vars:
+        ansible_facts: { distribution: "{{ item.name }}", distribution_major_version: "{{ item.major }}" }
+        mongodb_version: "{{ item.version }}"
+      loop:
+        - { name: Debian, major: "12", version: "7.0", expected: true }
+        - { name: Debian, major: "13", version: "7.0", expected: false }
+        - { name: Fedora, major: "42", version: "7.0", expected: true }
+        - { name: Ubuntu, major: "22", version: "7.0", expected: true }
+        - { name: Ubuntu, major: "24", version: 7.0, expected: false }
+        - { name: Ubuntu, major: "24", version: "8.0", expected: true }
 
     - name: Create a directory
       ansible.builtin.tempfile:
@@ -44,16 +61,27 @@
           with_dict:
             getsebool: if grep -qs "$1" calls; then echo "$1 --> on"; else echo "$1 --> off"; fi
             setsebool: echo "$*" >>calls
-            apt-cache: "printf 'patroni:\\n  Installed: (none)\\n  Candidate: 2.1.3-1\\n'"
+            apt-get: touch lists
+            apt-cache: >-
+              [ ! -e lists ] || printf '%s:\n  Installed: (none)\n  Candidate: %s\n' "$2"
+              "$(case $2 in patroni) echo 2.1.3-1 ;; *) echo 1:14+238 ;; esac)"
 
-        - name: Check an old Patroni
+        - name: Check a host without lists of packages, whose Patroni is old
           ansible.builtin.include_role:
-            name: squall.squall.postgresql
+            name: squall.squall.host
             tasks_from: preflight
+          vars:
+            ansible_facts: { os_family: Debian, distribution: Ubuntu, distribution_version: "22.04", distribution_major_version: "22",
+                             architecture: x86_64, kernel: 5.15.0 }
+            host_servers: [postgresql, patroni]
+            host_survey: { found: { postgresql_version: "", has_patroni: false } }
+            squall_state: { postgresql_replicated: true }
 
-        - name: It caused a warning
+        - name: The versions were found, and Patroni's caused a warning
           ansible.builtin.assert:
-            that: "'Patroni 2.1.3 has no failsafe mode' in postgresql_patroni_warning.msg"
+            that:
+              - "host_system.packages.postgresql == {'installed': '', 'available': '14'}"
+              - "'Patroni 2.1.3 has no failsafe mode' in host_patroni_warning.msg"
             quiet: true
 
         - name: Configure SELinux, for nginx twice

@@ -65,7 +65,9 @@ def main():
     report, ready = health(module.params, "ready") if "squall" in services else ("", False)
     version = re.search(r"\d+\.\d+\.\d+", output(module, "squall", "--version"))
     mongodb = managed("/etc/mongod.conf")
-    data_dir = "".join(output(module, "pg_lsclusters", "--no-header").split()[5:6])
+    # Version, name, port, status, owner and data directory.
+    postgresql = output(module, "pg_lsclusters", "--no-header").split()
+    data_dir = "".join(postgresql[5:6])
     found = {
         "services": services,
         "is_debian": os.path.exists("/etc/debian_version"),
@@ -84,6 +86,7 @@ def main():
         "etcd_serves_health": "ETCD_LISTEN_METRICS_URLS" in managed("/etc/default/etcd"),
         "has_databases": bool(data_dir) and len(glob.glob(f"{data_dir}/base/[0-9]*")) > BUILT_IN_DATABASES,
         "postgresql_data_dir": data_dir,
+        "postgresql_version": "".join(postgresql[:1]),
     }
     module.exit_json(changed=False, found=found)
 

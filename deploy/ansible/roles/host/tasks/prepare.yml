@@ -20,7 +20,7 @@
   ansible.builtin.include_role:
     name: squall.squall.mongodb
     tasks_from: repository
-  when: "'mongodb' in group_names and not mongodb_archive and not host_lacks_apt"
+  when: "'mongodb' in group_names and not mongodb_archive and host_has_mongodb_repository and not host_lacks_apt"
 
 - name: Look for RabbitMQ among the installed and available packages
   ansible.builtin.dnf:

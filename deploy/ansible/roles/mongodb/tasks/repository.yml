@@ -1,11 +1,4 @@
 ---
-- name: Check that MongoDB has packages of this version
-  ansible.builtin.assert:
-    that: mongodb_version | string is version('8.0', '>=')
-    fail_msg: MongoDB {{ mongodb_version }} has no packages for this Ubuntu. Set mongodb_version to 8.0, or set mongodb_archive.
-    quiet: true
-  when: ansible_facts['distribution'] == 'Ubuntu' and ansible_facts['distribution_major_version'] | int >= 24
-
 - name: Install what the repository's key needs
   ansible.builtin.apt:
     name: [ca-certificates, python3-debian]

@@ -9,6 +9,9 @@ squall_secrets_dir: "{{ inventory_dir }}/secrets"
 squall_backup_dir: "{{ inventory_dir }}/backups"
 # With false, or before Squall 0.2.0, a cluster is backed up with pg_dump and mongodump instead of `squall backup`.
 squall_backup_archive: false
+# Longest time in seconds for one task. The second applies to those that wait for actions or members, or copy the data.
+squall_task_timeout: 1800
+squall_long_task_timeout: 86400
 
 # --- Packages -------------------------------------------------------------------------------------------------------
 # present (keep what is installed), latest (upgrade in every run), or a version such as 0.2.0.
