@@ -11,6 +11,7 @@
   hosts: squall:&squall_up
   become: true
   gather_facts: false
+  timeout: "{{ squall_long_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.settings
@@ -88,6 +89,7 @@
   hosts: squall:&squall_up
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   # A node that is lost keeps no one from backing up the others.
   ignore_unreachable: true
   roles:
@@ -115,6 +117,9 @@
 - name: Complete the backup
   hosts: squall:&squall_up
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Give the directory its name
       ansible.builtin.command:

@@ -5,6 +5,7 @@
   any_errors_fatal: true
   become: true
   gather_facts: false
+  timeout: "{{ squall_long_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:
@@ -50,6 +51,7 @@
   any_errors_fatal: true
   become: true
   gather_facts: false
+  timeout: "{{ squall_long_task_timeout }}"
   roles:
     - squall.squall.settings
   environment:
@@ -91,6 +93,7 @@
   any_errors_fatal: true
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:

@@ -4,6 +4,7 @@
   hosts: "{{ groups['squall_up'] | default([]) }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_long_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:

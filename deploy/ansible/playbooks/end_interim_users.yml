@@ -4,6 +4,9 @@
 - name: Find the hosts that have an interim user
   hosts: squall_up
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Group the hosts
       ansible.builtin.group_by:
@@ -18,9 +21,12 @@
   hosts: "{{ groups['squall_interim_mongodb'] | default([]) }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   vars:
     squall_uses_interim_users: false
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Change the password
       ansible.builtin.import_role:
@@ -31,6 +37,7 @@
   hosts: "{{ groups['squall_interim_rabbitmq'] | default([]) }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   vars:
     squall_uses_interim_users: false
@@ -46,9 +53,12 @@
   hosts: "{{ groups['squall_interim_mongodb'] | default([]) }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   vars:
     squall_uses_interim_users: false
     mongodb_deletes_interim_user: true
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Delete the user
       ansible.builtin.import_role:
@@ -59,6 +69,7 @@
   hosts: "{{ (groups['squall_interim_rabbitmq'] | default([]))[:1] }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:

@@ -3,6 +3,7 @@
 - name: Find the backup
   hosts: squall
   gather_facts: false
+  timeout: "{{ squall_long_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:

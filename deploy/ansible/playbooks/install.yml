@@ -10,6 +10,7 @@
   hosts: squall:mongodb:rabbitmq:postgresql:redis:zookeeper:loadbalancer:chatops
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.host
@@ -18,6 +19,7 @@
   hosts: mongodb
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.mongodb
@@ -26,6 +28,7 @@
   hosts: rabbitmq
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.rabbitmq
@@ -34,6 +37,7 @@
   hosts: postgresql
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.postgresql
@@ -42,6 +46,7 @@
   hosts: redis
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.redis
@@ -50,6 +55,7 @@
   hosts: zookeeper
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.zookeeper
@@ -67,6 +73,7 @@
   hosts: loadbalancer
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   roles:
     - squall.squall.loadbalancer
 
@@ -74,6 +81,7 @@
   hosts: chatops
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   roles:
     - squall.squall.chatops
 

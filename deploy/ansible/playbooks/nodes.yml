@@ -4,6 +4,7 @@
   hosts: "{{ squall_updated_nodes | default('squall') }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.node
@@ -14,8 +15,11 @@
   hosts: "{{ squall_updated_nodes | default('squall') }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   serial: 1
   any_errors_fatal: true
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Restart the node
       ansible.builtin.include_role:
@@ -26,6 +30,9 @@
   hosts: "{{ squall_updated_nodes | default('squall') }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Create users, roles and packs
       ansible.builtin.include_role:

@@ -4,6 +4,9 @@
 - name: Check what is asked
   hosts: localhost
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Check that the host exists
       ansible.builtin.assert:
@@ -34,6 +37,7 @@
   hosts: "{{ [node | default('')] | select('in', groups['squall_up'] | default([])) | list }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:
@@ -41,6 +45,7 @@
       ansible.builtin.command: squall cluster drain {{ squall_node_name | quote }}
       changed_when: true
       when: host_survey.found.serving and host_survey.found.version is version('0.2.0', '>=')
+      timeout: "{{ squall_long_task_timeout }}"
 
     - name: Stop the services
       ansible.builtin.systemd_service:
@@ -82,6 +87,7 @@
   hosts: "squall:&squall_up:!{{ node | default('all') }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:
@@ -102,9 +108,12 @@
   hosts: "rabbitmq:&squall_up:!{{ node | default('all') }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   vars:
     squall_removed_hosts: ["{{ node }}"]
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Remove the member
       ansible.builtin.include_role:
@@ -116,6 +125,7 @@
   hosts: "mongodb:&squall_up:!{{ node | default('all') }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:
@@ -136,6 +146,9 @@
   hosts: "postgresql:&squall_up:!{{ node | default('all') }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Remove the member
       ansible.builtin.include_role:

@@ -11,6 +11,9 @@
   hosts: squall
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Renew the certificate
       ansible.builtin.include_role:
@@ -23,6 +26,9 @@
   hosts: loadbalancer
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Renew the certificate
       ansible.builtin.include_role:

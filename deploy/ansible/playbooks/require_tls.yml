@@ -3,6 +3,9 @@
 - name: Find the hosts that are switching to TLS
   hosts: squall_up
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Group the hosts
       ansible.builtin.group_by:
@@ -14,7 +17,10 @@
   hosts: "{{ groups['squall_switching'] | default([]) }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Survey the hosts
       ansible.builtin.import_role:
@@ -25,6 +31,7 @@
   hosts: "{{ groups['squall_switching'] | default([]) | select('in', groups['mongodb'] | default([])) | list }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   vars:
     squall_tls_stage: preferred
@@ -35,6 +42,7 @@
   hosts: "{{ groups['squall_switching'] | default([]) | select('in', groups['mongodb'] | default([])) | list }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   vars:
     squall_tls_stage: required
@@ -45,6 +53,7 @@
   hosts: "{{ groups['squall_switching'] | default([]) | select('in', groups['rabbitmq'] | default([])) | list }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   vars:
     squall_tls_stage: required
@@ -55,6 +64,7 @@
   hosts: "{{ groups['squall_switching'] | default([]) | select('in', groups['postgresql'] | default([])) | list }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   vars:
     squall_tls_stage: required
@@ -65,6 +75,7 @@
   hosts: "{{ groups['squall_switching'] | default([]) }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:

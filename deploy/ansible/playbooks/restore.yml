@@ -13,6 +13,7 @@
   hosts: squall
   become: true
   gather_facts: false
+  timeout: "{{ squall_long_task_timeout }}"
   any_errors_fatal: true
   vars:
     squall_restore_dir: /var/lib/squall-restore
@@ -24,6 +25,8 @@
       squall restore {{ squall_restore_dir }}/squall-backup.tar.gz {{ '--no-hints' if squall_has_options else '' }}
       {{ '--key ' ~ squall_restore_dir ~ '/datastore-key.json' if squall_has_key and squall_has_options else '' }}
       {{ '--workflows-only' if workflows_only | default(false) | bool else '' }}
+  roles:
+    - squall.squall.settings
   tasks:
     - name: Restore the archive
       when: not squall_restores_dumps
@@ -104,6 +107,7 @@
   hosts: squall
   become: true
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.settings
@@ -130,6 +134,7 @@
         address: "{{ squall_local_address }}"
         port: "{{ squall_port }}"
         timeout: "{{ squall_start_timeout }}"
+      timeout: "{{ squall_long_task_timeout }}"
 
     - name: Put back the cordon, which a new group doesn't know
       ansible.builtin.command: squall cluster cordon {{ squall_node_name | quote }}

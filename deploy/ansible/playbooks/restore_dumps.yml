@@ -4,6 +4,7 @@
   hosts: "{{ 'squall:mongodb:postgresql' if hostvars[groups['squall'][0]].squall_restores_dumps | default(false) else [] }}"
   become: true
   gather_facts: false
+  timeout: "{{ squall_long_task_timeout }}"
   any_errors_fatal: true
   roles:
     - squall.squall.settings

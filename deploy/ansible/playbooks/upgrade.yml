@@ -13,6 +13,7 @@
 - name: Report the result
   hosts: squall
   gather_facts: false
+  timeout: "{{ squall_task_timeout }}"
   roles:
     - squall.squall.settings
   tasks:

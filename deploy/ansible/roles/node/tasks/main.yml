@@ -70,3 +70,4 @@
     timeout: "{{ squall_start_timeout }}"
     restart: unready
     files: "{{ node_files_read_at_start }}"
+  timeout: "{{ squall_long_task_timeout }}"

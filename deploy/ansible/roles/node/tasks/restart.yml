@@ -8,3 +8,4 @@
     restart: changed
     drain: "{{ squall_node_name if groups['squall'] | length > 1 else omit }}"
     files: "{{ node_files_read_at_start }}"
+  timeout: "{{ squall_long_task_timeout }}"

@@ -57,6 +57,7 @@
     address: "{{ squall_address }}:{{ patroni_port }}"
     settings: "{{ postgresql_patroni_settings }}"
     timeout: "{{ patroni_start_timeout }}"
+  timeout: "{{ squall_long_task_timeout }}"
 
 - name: Apply changed passwords
   ansible.builtin.import_tasks: database.yml
@@ -67,3 +68,4 @@
     restart: true
   throttle: 1
   when: postgresql_patroni_files.outdated
+  timeout: "{{ squall_long_task_timeout }}"
