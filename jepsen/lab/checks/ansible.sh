@@ -2,6 +2,8 @@
 # Sourced by the checks of the playbooks: the collection, and an inventory of the lab's hosts.
 # shellcheck source=common.sh
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
+# shellcheck source=../../../scripts/conda.sh
+. "$lab/../../scripts/conda.sh"
 # shellcheck disable=SC1091
 [ ! -f "$lab/local.env" ] || . "$lab/local.env"
 work=${LAB_WORK:-$(mktemp -d)}
@@ -16,10 +18,8 @@ PATH=$PATH:${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}/ansible-lint-venv/bin
 
 # Makes the archive of MongoDB from conda-forge's packages, unless it is there.
 pack_mongodb() {
-    local conda
     [ ! -e "$mongodb" ] || return 0
-    conda=$(command -v micromamba || command -v mamba || command -v conda) &&
-        "$conda" create -y -q -p "$work/mongodb" --override-channels -c conda-forge 'mongodb=7.0' mongo-tools &&
+    conda_install "$work/mongodb" mongodb=7.0 mongo-tools &&
         mkdir -p "$(dirname "$mongodb")" &&
         (cd "$work" && tar -I 'gzip -1' -cf "$mongodb.part" mongodb/bin/mongo{d,dump,restore} mongodb/lib/*.so*) &&
         mv "$mongodb.part" "$mongodb" &&

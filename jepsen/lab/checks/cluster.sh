@@ -18,14 +18,6 @@ damage_broker() { # number of the host
     on "$1" "echo damaged >/var/lib/rabbitmq/mnesia/rabbit@10.231.0.1$1/cluster_nodes.config && ! systemctl start rabbitmq-server"
 }
 
-# Leaves two brokers that wait for the third, which stopped last and has lost its data.
-strand_brokers() {
-    local i
-    for i in 2 3 1; do on $i systemctl stop rabbitmq-server || return 1; done
-    on 1 'rm -r /var/lib/rabbitmq/mnesia/*' || return 1
-    for i in 2 3; do on $i systemctl start --no-block rabbitmq-server || return 1; done
-}
-
 step "pack MongoDB" pack_mongodb
 fresh_hosts 3
 install_collection

@@ -25,7 +25,7 @@ leads_postgresql() { # number of the host
     standby=$(awk -F '\t' '$4 == "Sync Standby" { print $2 }' <<<"$members")
     [ -n "$leader" ] && [ -n "$standby" ] && [ "$(grep -cE 'running|streaming' <<<"$members")" = 3 ] || return 1
     [ "$leader" != "n$1" ] || return 0
-    patroni switchover --force --master "$leader" --candidate "$standby" squall
+    patroni switchover --force --leader "$leader" --candidate "$standby" squall
     return 1
 }
 
@@ -52,6 +52,14 @@ write_wal() { # number of the primary's host
 
 both_standbys_stream() { # number of the primary's host
     [ "$(sql "$1" "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name ~ '^n'")" = 2 ]
+}
+
+# Leaves two brokers that wait for the third, which stopped last and has lost its data.
+strand_brokers() {
+    local i
+    for i in 2 3 1; do on $i systemctl stop rabbitmq-server || return 1; done
+    on 1 'rm -r /var/lib/rabbitmq/mnesia/*' || return 1
+    for i in 2 3; do on $i systemctl start --no-block rabbitmq-server || return 1; done
 }
 
 # The doctor, the cluster's status and the gauge agree.
