@@ -61,10 +61,6 @@ if [ "$what" = test ]; then
     /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3 python3-venv)
     # Remote commands as root, for users that only the tests' sshd knows.
     command -v sudo >/dev/null || packages+=(sudo)
-    # The dependencies of Postfix.
-    for package in ssl-cert cpio netbase e2fsprogs libsasl2-2 libnsl2 libicu-dev iproute2; do
-        dpkg -s $package >/dev/null 2>&1 || packages+=("$package")
-    done
     # A sender of webhooks.
     command -v prometheus-alertmanager >/dev/null || packages+=(prometheus-alertmanager)
     # An LDAP server for logins.
@@ -160,13 +156,20 @@ if [ ${#packages[@]} -gt 0 ]; then
 fi
 
 # A test installs Postfix in a private view of this machine, because the package would replace its mail server.
-if [ "$what" = test ] && command -v apt-get >/dev/null && [ ! -s "$cache/postfix/postfix.deb" ]; then
+if [ "$what" = test ] && command -v apt-get >/dev/null; then
     mkdir -p "$cache/postfix"
-    (
+    [ -s "$cache/postfix/postfix.deb" ] || (
         cd "$cache/postfix"
         apt-get download -q postfix || { as_root apt-get update -q && apt-get download -q postfix; }
         mv postfix_*.deb postfix.deb
     )
+    # Its dependencies differ between releases of Debian.
+    needs=$(dpkg-deb --field "$cache/postfix/postfix.deb" Depends)
+    read -ra names <<<"$(sed -E 's/[ :][^,]*//g; s/,/ /g' <<<"${needs//, /,}")"
+    if [ "$(dpkg-query --show --showformat '${db:Status-Status}\n' "${names[@]}" 2>&1 | sort -u)" != installed ]; then
+        as_root apt-get update -q
+        as_root env DEBIAN_FRONTEND=noninteractive apt-get satisfy -qy --no-install-recommends "$needs"
+    fi
 fi
 
 # The guest's kernel. Its package is only unpacked, because installing it would change how this machine boots.
