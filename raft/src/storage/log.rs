@@ -85,9 +85,15 @@ impl LogStore {
         written.await.map_err(|_| closed())?
     }
 
+    /// Stores a snapshot, unless the stored one is newer. The leader's may arrive while this node builds its own, and the
+    /// log is then purged up to the leader's.
     pub async fn save_snapshot(&self, meta: &SnapshotMeta, data: Vec<u8>) -> io::Result<()> {
         let record = encode(&SnapshotRecord::from_meta(meta))?;
+        let last = meta.last_log_id;
         self.write(move |txn| {
+            if snapshot_position(txn)? > last {
+                return Ok(());
+            }
             put(txn, KEY_SNAPSHOT, &record)?;
             put(txn, KEY_SNAPSHOT_DATA, &data)
         })
@@ -110,6 +116,13 @@ fn closed() -> io::Error {
 fn put(txn: &WriteTransaction, key: &str, value: &[u8]) -> Result<(), redb::Error> {
     txn.open_table(META)?.insert(key, value)?;
     Ok(())
+}
+
+/// Returns the last entry of the stored snapshot.
+fn snapshot_position(txn: &WriteTransaction) -> Result<Option<LogId>, redb::Error> {
+    let meta = txn.open_table(META)?;
+    let Some(record) = ReadableTable::get(&meta, KEY_SNAPSHOT)? else { return Ok(None) };
+    Ok(decode::<SnapshotRecord>(record.value()).map_err(redb::Error::Io)?.into_meta().last_log_id)
 }
 
 fn load(database: &Database) -> io::Result<Memory> {
