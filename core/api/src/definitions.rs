@@ -7,9 +7,10 @@ use std::borrow::Cow;
 use std::sync::LazyLock;
 
 use model::Object;
+use model::route::RouteEvent;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::schema::{VALIDATED_BY_HANDLER, to_standard};
 
@@ -29,7 +30,13 @@ pub static ALIAS: LazyLock<Value> = LazyLock::new(|| load("alias"));
 pub static POLICY: LazyLock<Value> = LazyLock::new(|| load("policy"));
 pub static SENSOR: LazyLock<Value> = LazyLock::new(|| load("sensor"));
 pub static WEBHOOK_SETTINGS: LazyLock<Value> = LazyLock::new(|| load("webhook_settings"));
-pub static ROUTE: LazyLock<Value> = LazyLock::new(|| load("route"));
+pub static ROUTE: LazyLock<Value> = LazyLock::new(|| {
+    let mut schema = load("route");
+    let events = &mut schema["properties"]["events"];
+    events["maxItems"] = RouteEvent::ALL.len().into();
+    events["items"] = json!({"type": "string", "enum": RouteEvent::ALL});
+    schema
+});
 pub static PACK: LazyLock<Value> = LazyLock::new(|| load("pack"));
 
 /// Declares request bodies that the handler validates like the file of a pack.
