@@ -50,3 +50,13 @@ pub async fn on_presented(
     };
     Ok(super::change(services, name, &record).await?.host_keys)
 }
+
+/// Completes a trusted fingerprint with the type of its key, so that later logins ask for that type at once.
+pub async fn record_algorithm(services: &Services, name: &str, key: &HostKey) -> Result<()> {
+    let record = |host: &mut Host| {
+        if let Some(trusted) = host.host_keys.iter_mut().find(|trusted| trusted.fingerprint == key.fingerprint) {
+            trusted.algorithm.clone_from(&key.algorithm);
+        }
+    };
+    super::change(services, name, &record).await.map(drop)
+}

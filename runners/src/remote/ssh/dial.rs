@@ -7,7 +7,8 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::banner::Banners;
 use super::error::ConnectError;
-use super::handshake::{Handshaker, Link};
+use super::handshake::{Adjustments, Handshaker, Link};
+use super::host_keys::HostKeyError;
 use super::jump_hosts::JumpHosts;
 use super::proxy_command::ProxyCommands;
 use super::route::{Route, Via};
@@ -59,24 +60,36 @@ impl Dialer {
 
     pub fn open_until<'a>(&'a self, route: &'a Route, deadline: Deadline) -> BoxFuture<'a, Result<Link, ConnectError>> {
         Box::pin(async move {
-            let (mut banners, mut redials) = (Banners::Passed, 0);
+            let (mut adjustments, mut redials) = (Adjustments { banners: Banners::Passed, tried_keys: Vec::new() }, 0);
             loop {
-                match self.open_once(route, banners, deadline).await {
-                    Err(ConnectError::Dropped) if redials < MAX_REDIALS => {
+                let error = match self.open_once(route, &adjustments, deadline).await {
+                    Ok(link) => return Ok(link),
+                    Err(error) => error,
+                };
+                match (&error, error.root()) {
+                    (ConnectError::Dropped, _) if redials < MAX_REDIALS => {
                         let delay = (DROPPED_BACKOFF * 2_u32.pow(redials)).mul_f64(0.5 + rand::random::<f64>());
                         deadline.limit(sleep(delay)).await.map_err(|_| ConnectError::Dropped)?;
                         redials += 1;
                     }
-                    Err(error) if banners == Banners::Passed && matches!(error.root(), ConnectError::Banner) => {
-                        banners = Banners::Skipped;
+                    (_, ConnectError::Banner) if adjustments.banners == Banners::Passed => {
+                        adjustments.banners = Banners::Skipped;
                     }
-                    opened => return opened,
+                    (_, ConnectError::HostKey(HostKeyError::OtherType(algorithm))) => {
+                        adjustments.tried_keys.push(algorithm.clone());
+                    }
+                    _ => return Err(error),
                 }
             }
         })
     }
 
-    async fn open_once(&self, route: &Route, banners: Banners, deadline: Deadline) -> Result<Link, ConnectError> {
+    async fn open_once(
+        &self,
+        route: &Route,
+        adjustments: &Adjustments,
+        deadline: Deadline,
+    ) -> Result<Link, ConnectError> {
         let (transport, command) = match &route.via {
             Via::Tcp(options) => (deadline.limit(Transport::tcp(&route.host, route.port, options)).await??, None),
             Via::JumpHost(through) => (self.jump_hosts.tunnel(self, through, route, deadline).await?, None),
@@ -85,7 +98,7 @@ impl Dialer {
                 (transport, Some(command))
             }
         };
-        let login = deadline.limit(Box::pin(self.handshaker.log_in(route, transport, banners))).await;
+        let login = deadline.limit(Box::pin(self.handshaker.log_in(route, transport, adjustments))).await;
         match (login.and_then(|login| login), command) {
             (Err(cause), Some(command)) => {
                 Err(ConnectError::ProxyCommand { cause: Box::new(cause), stderr: command.stderr().await })

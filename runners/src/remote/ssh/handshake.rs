@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use russh::client::{self, Config, GexParams, Handle};
-use russh::keys::PublicKeyOrCertificate;
+use russh::keys::{Algorithm, PublicKeyOrCertificate};
 use russh::{cipher, kex, mac};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -63,6 +63,13 @@ impl client::Handler for Client {
     }
 }
 
+/// The adjustments that earlier connections of the same login have shown to be needed.
+pub struct Adjustments {
+    pub banners: Banners,
+    /// Types of the host's keys that aren't the trusted one.
+    pub tried_keys: Vec<Algorithm>,
+}
+
 pub struct Handshaker {
     host_keys: HostKeys,
     legacy_algorithms: bool,
@@ -75,8 +82,15 @@ impl Handshaker {
     }
 
     /// Logs in. The caller must set a timeout.
-    pub async fn log_in(&self, route: &Route, transport: Transport, banners: Banners) -> Result<Link, ConnectError> {
-        let verifier = self.host_keys.verifier(&route.host, route.port, &route.trust);
+    pub async fn log_in(
+        &self,
+        route: &Route,
+        transport: Transport,
+        adjustments: &Adjustments,
+    ) -> Result<Link, ConnectError> {
+        let banners = adjustments.banners;
+        let verifier =
+            self.host_keys.verifier(&route.host, route.port, &route.trust).with_tried(&adjustments.tried_keys);
         let mut config = self.config();
         verifier.prefer_known(&mut config.preferred).await?;
         let is_filtered = banners == Banners::Skipped;

@@ -41,6 +41,9 @@ pub enum HostKeyError {
         "The host's key {reason}. If it is the right one, an administrator can run: st2 host trust {host} {fingerprint}"
     )]
     Untrusted { host: String, reason: String, fingerprint: String },
+    /// The dialer connects again, and asks for another type.
+    #[error("The host's {0} key isn't the trusted one")]
+    OtherType(Algorithm),
     #[error("The host's key can't be checked: {0}")]
     Store(#[from] domain::DomainError),
     #[error("The host's certificate {0}")]
@@ -92,6 +95,8 @@ pub struct HostVerifier {
     /// For a host with an alias: its name without that, under which the node may know it already.
     unaliased: Option<String>,
     registered: Option<Arc<RegisteredHost>>,
+    /// Types of the keys that the host has just presented, and that weren't the trusted one.
+    tried: Vec<Algorithm>,
 }
 
 impl HostKeys {
@@ -115,13 +120,26 @@ impl HostKeys {
             principal,
             name,
             unaliased,
+            tried: Vec::new(),
         }
     }
 }
 
+/// An RSA key works with any hash.
+fn has_type(types: &[Algorithm], algorithm: &Algorithm) -> bool {
+    types
+        .iter()
+        .any(|own| own == algorithm || matches!((own, algorithm), (Algorithm::Rsa { .. }, Algorithm::Rsa { .. })))
+}
+
 impl HostVerifier {
+    pub fn with_tried(self, tried: &[Algorithm]) -> Self {
+        Self { tried: tried.to_vec(), ..self }
+    }
+
     /// Requests the algorithms of the host's known keys first, since another key would count as changed. If the host
-    /// has an authority, requests a certificate before these.
+    /// has an authority, requests a certificate before these. Types that were tried come last, so a host presents one again
+    /// only if it has no other.
     pub async fn prefer_known(&self, preferred: &mut Preferred) -> Result<(), HostKeyError> {
         if self.keys.policy == HostKeyPolicy::Off {
             return Ok(());
@@ -138,14 +156,8 @@ impl HostVerifier {
             }
             Some(trusted) => trusted.iter().filter_map(|key| key.algorithm.as_ref()?.parse().ok()).collect(),
         };
-        // An RSA key works with any hash.
-        let is_known = |algorithm: &Algorithm| {
-            own.iter().any(|own| {
-                own == algorithm || matches!((own, algorithm), (Algorithm::Rsa { .. }, Algorithm::Rsa { .. }))
-            })
-        };
-        preferred.key.to_mut().sort_by_key(|algorithm| !is_known(algorithm));
-        if known.iter().any(|known| known.role == KeyRole::Authority) {
+        preferred.key.to_mut().sort_by_key(|algorithm| (!has_type(&own, algorithm), has_type(&self.tried, algorithm)));
+        if self.tried.is_empty() && known.iter().any(|known| known.role == KeyRole::Authority) {
             preferred.host_key_certificates = preferred.key.clone();
         }
         Ok(())
@@ -159,16 +171,21 @@ impl HostVerifier {
             PublicKeyOrCertificate::PublicKey { key, .. } => (key.key_data().clone(), None),
             PublicKeyOrCertificate::Certificate(one) => (one.public_key().clone(), Some(one.clone())),
         };
-        let this = self.clone();
+        let (this, algorithm, is_certificate) = (self.clone(), key.algorithm(), certificate.is_some());
         let shown = HostKey {
             fingerprint: key.fingerprint(HashAlg::Sha256).to_string(),
-            algorithm: Some(key.algorithm().to_string()),
+            algorithm: Some(algorithm.to_string()),
         };
         let in_files = tokio::task::spawn_blocking(move || this.check_now(&key, certificate.as_ref())).await?;
         match (&self.registered, &in_files) {
             (None, _)
             | (_, Ok(Accepted::ByAuthority) | Err(HostKeyError::Revoked { .. } | HostKeyError::Inaccessible { .. })) => {
                 in_files.map(drop)
+            }
+            (Some(registered), _)
+                if !has_type(&self.tried, &algorithm) && registered.may_have_other_key(&shown, is_certificate) =>
+            {
+                Err(HostKeyError::OtherType(algorithm))
             }
             (Some(registered), _) => registered.check(shown, in_files.map(drop)).await,
         }

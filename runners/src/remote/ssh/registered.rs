@@ -23,7 +23,9 @@ type Destination<'a> = (Target, Option<&'a Arc<RegisteredHost>>);
 
 /// The only registered hosts that an attempt can reach, by name.
 #[derive(Default)]
-pub struct RegisteredHosts(HashMap<String, Arc<RegisteredHost>>);
+pub struct RegisteredHosts {
+    by_name: HashMap<String, Arc<RegisteredHost>>,
+}
 
 pub struct RegisteredHost {
     services: Arc<Services>,
@@ -60,16 +62,17 @@ impl RegisteredHosts {
                 Arc::new(RegisteredHost { services: services.clone(), host, key, is_redirected }),
             );
         }
-        Ok(Self(all))
+        Ok(Self { by_name: all })
     }
 
     fn get(&self, item: HostItem<'_>) -> Option<&Arc<RegisteredHost>> {
-        if let HostItem::Included(Selector::Host(name)) = item { self.0.get(name) } else { None }
+        if let HostItem::Included(Selector::Host(name)) = item { self.by_name.get(name) } else { None }
     }
 
     /// Returns `true` if no host of the list needs the node's credentials.
     pub fn have_keys_for(&self, list: &str) -> bool {
-        !self.0.is_empty() && HostItem::split(list).all(|item| self.get(item).is_some_and(|host| host.key.is_some()))
+        !self.by_name.is_empty()
+            && HostItem::split(list).all(|item| self.get(item).is_some_and(|host| host.key.is_some()))
     }
 
     /// Parses the parameter `hosts`. A plain item never gets a registered host's key, whatever its name or label is.
@@ -94,6 +97,14 @@ impl RegisteredHosts {
 }
 
 impl RegisteredHost {
+    /// Returns `true` if the key isn't trusted, but the host may have the trusted one beside it. A fingerprint doesn't tell
+    /// its key's type, so the node couldn't ask for that. And a certificate is presented before any plain key.
+    pub fn may_have_other_key(&self, key: &HostKey, is_certificate: bool) -> bool {
+        let trusted = &self.host.host_keys;
+        let may_differ = |own: &HostKey| own.algorithm.is_none() || (is_certificate && own.algorithm != key.algorithm);
+        trusted.iter().all(|own| own.fingerprint != key.fingerprint) && trusted.iter().any(may_differ)
+    }
+
     /// Checks a key against the trusted ones. `in_files` is the verdict of the files of known hosts, which counts for a host
     /// that has none yet.
     pub async fn check(&self, key: HostKey, in_files: Result<(), HostKeyError>) -> Result<(), HostKeyError> {
@@ -101,6 +112,8 @@ impl RegisteredHost {
         let mut trusted = host_keys.clone();
         if !self.is_redirected && (!trusted.contains(&key) || rejected_key.is_some()) {
             trusted = Box::pin(trust::on_presented(&self.services, name, login, &key, in_files.is_ok())).await?;
+        } else if trusted.iter().any(|own| own.fingerprint == key.fingerprint && own.algorithm.is_none()) {
+            Box::pin(trust::record_algorithm(&self.services, name, &key)).await?;
         }
         let reason = match (trusted.first(), in_files) {
             _ if trusted.iter().any(|trusted| trusted.fingerprint == key.fingerprint) => return Ok(()),
