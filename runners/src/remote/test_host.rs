@@ -19,6 +19,10 @@ use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::execute::text;
 
 const SUDO_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time for which a login waits for earlier failures to be forgotten. The one with the node's key is meant to fail, so it
+/// gives up first.
+const MAX_LOGIN_DELAY: Duration = Duration::from_secs(15);
+const MAX_NODE_KEY_DELAY: Duration = Duration::from_secs(8);
 
 pub struct TestHost;
 
@@ -37,7 +41,7 @@ impl Runner for TestHost {
 
 async fn test(run: &Attempt<'_>, host: &Host) -> Result<LoginTest, AttemptError> {
     let mut checks = Vec::new();
-    let login = log_in(run, host, &mut checks).await?;
+    let login = log_in(run, host, MAX_LOGIN_DELAY, &mut checks).await?;
     if let Some(check) = checks.iter_mut().find(|check| check.step == LoginStep::HostKey)
         && let Some(key) = domain::hosts::read(run.services, &host.name).await?.host_keys.first()
     {
@@ -49,7 +53,7 @@ async fn test(run: &Attempt<'_>, host: &Host) -> Result<LoginTest, AttemptError>
         Err(failed) => checks.push(failed.clone()),
     }
     if login.is_ok() && host.key.is_some() {
-        checks.extend(check_node_key(run, host).await?);
+        checks.push(check_node_key(run, host).await?);
     }
     Ok(LoginTest { node: run.host.options.hostname.clone(), succeeded: login.is_ok(), checks })
 }
@@ -57,6 +61,7 @@ async fn test(run: &Attempt<'_>, host: &Host) -> Result<LoginTest, AttemptError>
 async fn log_in(
     run: &Attempt<'_>,
     host: &Host,
+    max_delay: Duration,
     checks: &mut Vec<LoginCheck>,
 ) -> Result<Result<Connection, LoginCheck>, AttemptError> {
     let parameters = Object::from_iter([("hosts".to_owned(), Selector::Host(&host.name).to_string().into())]);
@@ -65,7 +70,7 @@ async fn log_in(
     let destination =
         run.host.ssh.destinations(&parameters, &registered, None, &run.execution.id.to_string()).await?.pop();
     let destination = destination.ok_or_else(|| AttemptError::new("No host to test."))?;
-    Ok(Box::pin(run.host.ssh.diagnose(host, destination.route, checks)).await)
+    Ok(Box::pin(run.host.ssh.diagnose(host, destination.route, max_delay, checks)).await)
 }
 
 async fn check_sudo(connection: &Connection) -> LoginCheck {
@@ -87,14 +92,18 @@ async fn check_sudo(connection: &Connection) -> LoginCheck {
     )
 }
 
-/// Returns `None` if the second login fails before the host has decided about the key.
-async fn check_node_key(run: &Attempt<'_>, host: &Host) -> Result<Option<LoginCheck>, AttemptError> {
-    Ok(match log_in(run, &Host { key: None, ..host.clone() }, &mut Vec::new()).await? {
-        Ok(_) => Some(LoginStep::NodeKey.warning(
+async fn check_node_key(run: &Attempt<'_>, host: &Host) -> Result<LoginCheck, AttemptError> {
+    Ok(match log_in(run, &Host { key: None, ..host.clone() }, MAX_NODE_KEY_DELAY, &mut Vec::new()).await? {
+        Ok(_) => LoginStep::NodeKey.warning(
             "The host also accepts the node's own key, so its plain address works without any right on the host",
             "Remove the node's key from its authorized_keys, unless playbooks or other actions still need it.",
-        )),
-        Err(failed) => (failed.step == LoginStep::Login)
-            .then(|| LoginStep::NodeKey.ok("The node has no key of its own that this account accepts")),
+        ),
+        Err(failed) if failed.step == LoginStep::Login => {
+            LoginStep::NodeKey.ok("The node has no key of its own that this account accepts")
+        }
+        Err(failed) => LoginStep::NodeKey.warning(
+            format!("It is unknown whether the host accepts the node's own key. {}", failed.message),
+            failed.advice.unwrap_or_default(),
+        ),
     })
 }

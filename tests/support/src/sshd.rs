@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 
 /// Possible locations of sshd, which isn't on every user's PATH.
 const PROGRAMS: [&str; 3] = ["/usr/sbin/sshd", "/usr/local/sbin/sshd", "/usr/bin/sshd"];
+/// The release that `scripts/deps.sh` installs, relative to the home directory.
+const OPENSSH_10: &str = ".cache/squall/openssh-10.5p1/bin/sshd";
 
 /// User and password of an sshd with its own user.
 pub const USER: &str = "squall-probe";
@@ -60,12 +62,29 @@ impl Sshd {
 
     /// Like [`Self::with`]. Dropbear ignores `more`.
     pub fn on(machine: Machine<'_>, address: &str, more: &str, sudoers: Option<&str>) -> Option<Self> {
+        Self::from_programs(&PROGRAMS, machine, address, more, sudoers)
+    }
+
+    /// Starts OpenSSH 10, which bans a client after a few failed logins, with additional lines of configuration.
+    pub fn openssh_10(more: &str) -> Option<Self> {
+        let program = std::env::home_dir().unwrap().join(OPENSSH_10);
+        Self::from_programs(&[&program.to_string_lossy()], Machine::default(), "127.0.0.1", more, None)
+    }
+
+    /// Starts the first of the programs that exists.
+    fn from_programs(
+        programs: &[&str],
+        machine: Machine<'_>,
+        address: &str,
+        more: &str,
+        sudoers: Option<&str>,
+    ) -> Option<Self> {
         let is_root = output("id", &["-u"]) == "0";
         if sudoers.is_some() && !(is_root && Path::new("/etc/sudoers").exists()) {
             reference::skip(if is_root { reference::Missing::Program("sudo") } else { reference::Missing::Root });
             return None;
         }
-        let Some(program) = PROGRAMS.into_iter().find(|path| Path::new(path).exists()) else {
+        let Some(program) = programs.iter().copied().find(|path| Path::new(path).exists()) else {
             reference::skip(reference::Missing::Program("sshd"));
             return None;
         };
@@ -84,8 +103,9 @@ impl Sshd {
         let user = if sudoers.is_some() { USER.to_owned() } else { output("id", &["-un"]) };
         if is_root {
             // Directory that sshd requires for its unprivileged process when run by root.
-            std::fs::create_dir_all("/run/sshd").unwrap();
-            std::fs::set_permissions("/run/sshd", PermissionsExt::from_mode(0o755)).unwrap();
+            let empty = if program.ends_with(OPENSSH_10) { "/var/empty" } else { "/run/sshd" };
+            std::fs::create_dir_all(empty).unwrap();
+            std::fs::set_permissions(empty, PermissionsExt::from_mode(0o755)).unwrap();
         }
         let port = servers::free_port();
         // Uses another home directory, so that this machine's `.bashrc` doesn't affect tests and measurements.

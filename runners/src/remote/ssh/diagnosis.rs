@@ -8,6 +8,7 @@ use tokio::net::lookup_host;
 use tokio::time::timeout;
 
 use super::host_keys::HostKeyError;
+use super::penalties::Server;
 use super::plan::RouteError;
 use super::{ConnectError, Connection, NoRoute, Reuse, Route, SshClient, Via};
 
@@ -16,13 +17,17 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
 const JUMP_HOST_ADVICE: &str = "Check that the jump host is up, and check its entry in the node's ssh configuration. To log in \
     there, the node needs an IdentityFile or ssh.key_file: a stored key is never offered to a jump host.";
+const BAN_ADVICE: &str = "If sshd's log there says \"penalty\", wait, and correct the logins that fail. To prevent bans, list the \
+    node in PerSourcePenaltyExemptList. Otherwise, check the port, sshd's MaxStartups, and any firewall or proxy in between.";
 
 impl SshClient {
     /// Logs in anew, and adds the steps that have succeeded to `checks`. The error is the step that has failed.
+    /// After failed tests of the same server, it first waits for up to `max_delay`, so that the node isn't banned.
     pub async fn diagnose(
         &self,
         host: &Host,
         route: Result<Route, NoRoute>,
+        max_delay: Duration,
         checks: &mut Vec<LoginCheck>,
     ) -> Result<Connection, LoginCheck> {
         let route = route.map_err(|NoRoute { cause, .. }| match cause {
@@ -32,8 +37,17 @@ impl SshClient {
                 LoginStep::Name.failed(cause, "Correct the node's ssh configuration.")
             }
         })?;
-        checks.push(resolve(&route).await?);
-        let opened = self.dialer.open_within(&route, LOGIN_TIMEOUT).await.map_err(|error| explain(host, &error));
+        let (resolved, server) = resolve(&route).await?;
+        checks.push(resolved);
+        if !self.penalties.reserve(&server, max_delay).await {
+            return Err(LoginStep::Connection.failed(
+                "Not tried, because too many other tests are using this SSH server, and it might ban the node",
+                "Test the accounts of one machine one at a time.",
+            ));
+        }
+        let opened = self.dialer.open_within(&route, LOGIN_TIMEOUT).await;
+        self.penalties.settle(&server, opened.as_ref().err());
+        let opened = opened.map_err(|error| explain(host, &error));
         let key = host.key.as_ref().map_or("the node's credentials".to_owned(), |key| format!("the stored key {key}"));
         let jump = if let Via::JumpHost(hop) = &route.via {
             Some(LoginStep::JumpHost.ok(format!("Logged in to {hop}")))
@@ -50,17 +64,17 @@ impl SshClient {
     }
 }
 
-async fn resolve(route: &Route) -> Result<LoginCheck, LoginCheck> {
+async fn resolve(route: &Route) -> Result<(LoginCheck, Server), LoginCheck> {
     let name = route.host.as_str();
     if !matches!(route.via, Via::Tcp(_)) {
-        return Ok(LoginStep::Name.ok(format!("The jump host or tunnel resolves {name}")));
+        return Ok((LoginStep::Name.ok(format!("The jump host or tunnel resolves {name}")), Server::new(route, name)));
     }
     let reason = match timeout(LOOKUP_TIMEOUT, lookup_host((name, route.port))).await {
         Ok(Ok(found)) => {
-            return Ok(LoginStep::Name.ok(format!(
-                "The address is {}",
-                Vec::from_iter(found.map(|found| found.ip().to_string())).join(" or ")
-            )));
+            let addresses = Vec::from_iter(found.map(|found| found.ip().to_string()));
+            // DNS may rotate them.
+            let server = Server::new(route, addresses.iter().min().map_or(name, String::as_str));
+            return Ok((LoginStep::Name.ok(format!("The address is {}", addresses.join(" or "))), server));
         }
         Ok(Err(error)) => error.to_string(),
         Err(_) => "DNS doesn't answer".to_owned(),
@@ -79,12 +93,15 @@ fn login_advice(host: &Host) -> String {
 }
 
 fn explain(host: &Host, error: &ConnectError) -> LoginCheck {
+    let is_jump_host = matches!(error, ConnectError::JumpHost { .. });
     match error.root() {
-        _ if matches!(error, ConnectError::JumpHost { .. }) => LoginStep::JumpHost.failed(error, JUMP_HOST_ADVICE),
+        ConnectError::Dropped if is_jump_host => LoginStep::JumpHost.failed(error, BAN_ADVICE),
+        ConnectError::Dropped => LoginStep::Connection.failed(error, BAN_ADVICE),
+        _ if is_jump_host => LoginStep::JumpHost.failed(error, JUMP_HOST_ADVICE),
         ConnectError::HostKey(HostKeyError::Untrusted { .. }) => LoginStep::HostKey.failed(
             error,
             "Unless the host is new or was reinstalled, somebody may be intercepting the connection. On the host, \
-             `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` prints its real fingerprint.",
+             `cat /etc/ssh/ssh_host_*_key.pub | ssh-keygen -lf -` prints its real fingerprints.",
         ),
         ConnectError::HostKey(_) => LoginStep::HostKey.failed(error, "Check the node's file of known hosts."),
         ConnectError::Refused { .. }

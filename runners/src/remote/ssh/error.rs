@@ -18,7 +18,10 @@ pub enum ConnectError {
     Expelled,
     #[error("The host's banner isn't UTF-8. Convert it, or let the host offer the cipher aes256-gcm@openssh.com")]
     Banner,
-    #[error("The connection was closed before the host had identified itself")]
+    #[error(
+        "The connection was closed before the host had identified itself. After several failed logins, OpenSSH 9.8 and \
+         later ban the node's address like this, for up to ten minutes (PerSourcePenalties)"
+    )]
     Dropped,
     #[error("No connection within {} seconds", .0.as_secs())]
     TimedOut(Duration),

@@ -3,7 +3,7 @@
 //! `plan` turns the parameters and the ssh configuration (`config`) into a [`Route`] for each host. A connection is one
 //! that an earlier task left (`kept`), or a new one: `dial` opens its `transport`, through shared `jump_hosts` if the
 //! route has any; `handshake` checks the host's key (`host_keys`); and `authenticate` presents the `credentials`.
-//! A `registered` host brings its own login, key and trusted host keys.
+//! A `registered` host brings its own login, key and trusted host keys. Its `diagnosis` is paced by `penalties`.
 
 mod authenticate;
 mod banner;
@@ -21,6 +21,7 @@ mod jump_hosts;
 mod kept;
 mod known_hosts;
 mod patterns;
+mod penalties;
 mod plan;
 mod proxy_command;
 mod registered;
@@ -48,6 +49,7 @@ pub struct SshClient {
     resolver: config::Resolver,
     dialer: dial::Dialer,
     kept: kept::KeptConnections,
+    penalties: penalties::Penalties,
 }
 
 impl SshClient {
@@ -56,6 +58,7 @@ impl SshClient {
             resolver: config::Resolver::new(options.config_file.clone()),
             dialer: dial::Dialer::new(&options),
             kept: kept::KeptConnections::default(),
+            penalties: penalties::Penalties::default(),
             options,
         }
     }

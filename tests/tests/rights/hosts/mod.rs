@@ -2,6 +2,7 @@
 
 mod access;
 mod keys;
+mod openssh_10;
 mod origins;
 mod sources;
 mod waiting;
