@@ -1,5 +1,6 @@
 //! `st2 host`: manages registered hosts.
 
+mod inventory;
 mod login_test;
 mod sync;
 mod view;

@@ -1,20 +1,26 @@
 //! `st2 host sync`: has a node read an Ansible inventory, and applies its hosts as a manifest.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::apply::Manifest;
 use api::executions::{CreateExecution, NewExecution};
-use api::hosts::{Host, HostSettings};
+use api::hosts::{Host, HostListQuery, HostSettings, ListHosts};
 use api_client::IntoRequest;
 use model::Object;
 
+use super::inventory::{Inventory, Kind, Names};
 use crate::args::{argument, flag, option, resource_name};
 use crate::command::Command;
 use crate::context::Context;
 use crate::error::{Error, Result};
+use crate::output::control::escape;
 use crate::output::{execution, value};
-use crate::terminal::print_warning;
+use crate::terminal::{print_line_to_stderr, print_warning};
 use crate::waiting::{UPDATED, until_completed, wait_until};
+
+const MAX_NAMED_HOSTS: usize = 20;
+
+type Hosts = BTreeMap<String, Option<HostSettings>>;
 
 pub fn command() -> Command {
     let args = [
@@ -31,7 +37,7 @@ pub fn command() -> Command {
     Command::new("sync", "Add and update hosts and groups from an Ansible inventory", args, sync)
 }
 
-async fn read_inventory(context: &Context) -> Result<BTreeMap<String, HostSettings>> {
+async fn read_inventory(context: &Context) -> Result<Inventory> {
     let mut parameters = Object::from_iter([("include_settings".to_owned(), true.into())]);
     for name in ["inventory", "pattern"] {
         parameters.extend(context.matches.text(name).map(|text| (name.to_owned(), text.into())));
@@ -45,37 +51,92 @@ async fn read_inventory(context: &Context) -> Result<BTreeMap<String, HostSettin
     let ended = wait_until(context, id, &until_completed(id, UPDATED), is_over, |_| {}).await?;
     let (result, stderr) = (&ended["result"], value::text(&ended["result"], "stderr").trim());
     if execution::status(&ended) != "succeeded" {
-        let reason =
-            crate::output::control::escape(if stderr.is_empty() { value::text(result, "error") } else { stderr });
+        let reason = escape(if stderr.is_empty() { value::text(result, "error") } else { stderr });
         return Err(Error::failed(format!(
             "Nothing was changed. Reading the inventory on the node failed (execution {id}):\n{reason}"
         )));
     }
     stderr.lines().for_each(print_warning);
-    model::input::read(&result["result"]["settings"])
+    model::input::read(&result["result"])
         .map_err(|error| Error::failed(format!("Execution {id} has no hosts: {error}")))
 }
 
 async fn sync(context: &Context) -> Result<()> {
     let name = format!("{}{}", Host::INVENTORY_PREFIX, context.argument("source")?);
-    let mut manifest = Manifest { name: Some(name.clone()), ..Manifest::default() };
-    for (host, mut settings) in read_inventory(context).await? {
-        for group in settings.groups.extract_if(.., |group| !model::host::is_name(group)) {
-            print_warning(&format!(
-                "Host {host:?}: the group {group:?} is left out, because no selector could name it."
-            ));
-        }
-        match settings.check(&host) {
-            Ok(()) => {
-                drop(manifest.hosts.insert(host, Some(HostSettings { key: context.matches.text("key"), ..settings })))
-            }
-            Err(error) => print_warning(&format!("Host {host:?} is left out: {error}")),
-        }
+    let Inventory { settings, listed } = read_inventory(context).await?;
+    if listed.is_none() && context.matches.has("prune") {
+        return Err(Error::failed(
+            "Nothing was changed. The node is too old to say which hosts the inventory has besides the selected ones. \
+             Upgrade it, or leave out --prune.",
+        ));
     }
-    if manifest.hosts.is_empty() {
+    let hosts = Names::new(Kind::Host, listed.iter().flat_map(|listed| &listed.hosts).chain(settings.keys()));
+    let selected_groups = settings.values().flat_map(|settings| &settings.groups);
+    let groups = Names::new(Kind::Group, listed.iter().flat_map(|listed| &listed.groups).chain(selected_groups));
+    let mut selected = translate(settings, &hosts, &groups, context.matches.text("key").as_deref());
+    if selected.is_empty() {
         return Err(Error::failed(
             "Nothing was changed, because the inventory has no hosts that are reached over SSH.",
         ));
     }
+    keep_left_out(context, &name, &hosts, &mut selected).await?;
+    let manifest = Manifest { name: Some(name.clone()), hosts: selected, ..Manifest::default() };
     crate::apply::carry_out(context, manifest, &name).await
+}
+
+/// Returns the hosts that can be registered, and prints the names that differ from the inventory's.
+fn translate(found: BTreeMap<String, HostSettings>, hosts: &Names, groups: &Names, key: Option<&str>) -> Hosts {
+    let (mut selected, mut renamed, mut warnings) = (Hosts::new(), BTreeSet::new(), BTreeSet::new());
+    for (host, mut settings) in found {
+        let mut changes = Vec::new();
+        for group in std::mem::take(&mut settings.groups) {
+            match groups.translate(&group) {
+                Ok(name) => {
+                    changes.extend((name != group).then(|| format!("group {group:?} is {name}")));
+                    settings.groups.push(name);
+                }
+                Err(error) => drop(warnings.insert(format!("Group {group:?} is left out: {error}"))),
+            }
+        }
+        let name = hosts.translate(&host).and_then(|name| {
+            if name != host {
+                changes.push(format!("host {host:?} is {name}"));
+                settings.address.get_or_insert_with(|| host.clone());
+            }
+            settings.check(&name).map(|()| name).map_err(|error| error.to_string())
+        });
+        match name {
+            Ok(name) => {
+                renamed.extend(changes);
+                selected.insert(name, Some(HostSettings { key: key.map(str::to_owned), ..settings }));
+            }
+            Err(error) => drop(warnings.insert(format!("Host {host:?} is left out: {error}"))),
+        }
+    }
+    warnings.iter().for_each(|warning| print_warning(warning));
+    if !renamed.is_empty() {
+        print_line_to_stderr(&escape(&format!("Names in Squall:\n  {}\n", Vec::from_iter(renamed).join("\n  "))));
+    }
+    selected
+}
+
+/// Adds the source's other hosts that the inventory still lists, with their present settings, so that they aren't pruned.
+async fn keep_left_out(context: &Context, source: &str, listed: &Names, selected: &mut Hosts) -> Result<()> {
+    let mut kept = context.client.call(ListHosts.query(&HostListQuery::default())).await?;
+    kept.retain(|host| {
+        host.source.as_deref() == Some(source) && listed.contains(&host.name) && !selected.contains_key(&host.name)
+    });
+    if kept.is_empty() {
+        return Ok(());
+    }
+    let mut names = Vec::from_iter(kept.iter().take(MAX_NAMED_HOSTS).map(|host| host.name.as_str())).join(", ");
+    if kept.len() > MAX_NAMED_HOSTS {
+        names = format!("{names} and {} more", kept.len() - MAX_NAMED_HOSTS);
+    }
+    print_warning(&format!(
+        "The inventory still lists hosts that this sync leaves out, so they keep their settings and groups: {names}. \
+         To remove one, run `st2 host delete NAME`."
+    ));
+    selected.extend(kept.iter().map(|host| (host.name.clone(), Some(host.settings()))));
+    Ok(())
 }

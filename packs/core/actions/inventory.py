@@ -32,7 +32,7 @@ class Inventory(Action):
         self, pattern: str, allow_empty: bool, inventory: str | None = None, include_settings: bool = False
     ) -> tuple[bool, object]:
         try:
-            hosts = resolve(inventory, pattern)
+            hosts, listed = resolve(inventory, pattern)
             if not hosts and not allow_empty:
                 raise InventoryError(f'No host matches the pattern "{pattern}".')
             addresses, targets = [host.address() for host in hosts], [host.target() for host in hosts]
@@ -45,6 +45,7 @@ class Inventory(Action):
         result: dict[str, object] = {"hosts": [host.name for host in hosts], "addresses": addresses, "targets": targets}
         if include_settings:
             result["settings"] = {host.name: host.settings() for host in hosts if not host.obstacle()}
+            result["listed"] = listed
         return True, result
 
 
@@ -109,7 +110,8 @@ def is_ipv6(text: str) -> bool:
     return not has_zone or bool(HOST_NAME.fullmatch(zone))
 
 
-def resolve(inventory: str | None, pattern: str) -> list[Host]:
+def resolve(inventory: str | None, pattern: str) -> tuple[list[Host], dict[str, list[str]]]:
+    """Returns the hosts that match, and the names of all hosts and groups of the inventory."""
     command = ["ansible-playbook", str(RESOLVER)]
     if inventory:
         command.append(f"--inventory={inventory}")
@@ -140,4 +142,4 @@ def resolve(inventory: str | None, pattern: str) -> list[Host]:
     answer = json.loads(printed[1])
     if "error" in answer:
         raise InventoryError(answer["error"].replace(MISMATCH, "The inventory has no such host or group"))
-    return [Host(**host) for host in answer["hosts"]]
+    return [Host(**host) for host in answer["hosts"]], answer["listed"]

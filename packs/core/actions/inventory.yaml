@@ -19,4 +19,4 @@ parameters:
     default: false
   include_settings:
     type: boolean
-    description: Also return the address, port, user and groups of each SSH host, as "settings".
+    description: Also return the address, port, user and groups of each SSH host, as "settings", and all names in the inventory, as "listed".

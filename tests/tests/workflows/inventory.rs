@@ -1,5 +1,7 @@
 //! `core.inventory`, with real versions of Ansible.
 
+use std::os::unix::fs::PermissionsExt;
+
 use anyhow::Result;
 use e2e::ansible::Ansible;
 use serde_json::json;
@@ -69,5 +71,38 @@ async fn inventory_resolves_hosts() -> Result<()> {
     for ansible in Ansible::tested() {
         resolves_hosts(ansible).await?;
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn inventory_fails_if_its_variables_are_unreadable() -> Result<()> {
+    let Some(path) = Ansible::Debian12.path()? else { return Ok(()) };
+    let bed = Bed::new().await?;
+    let file = bed.file("hosts.ini", "[web]\nweb1\n[db]\ndb1\n")?;
+    let at = |name: &str| file.with_file_name(name);
+    for group in ["web", "db"] {
+        std::fs::create_dir_all(at(&format!("group_vars/{group}")))?;
+        std::fs::write(at(&format!("group_vars/{group}/login.yml")), "ansible_user: ana")?;
+    }
+    // Root reads any folder, unless it gives up that capability.
+    let limit = "[ $(id -u) != 0 ] || limit='setpriv --bounding-set=-dac_override,-dac_read_search'";
+    let wrapper =
+        bed.file("ansible-playbook", &format!("#!/bin/sh\nPATH={path}\n{limit}\n$limit ansible-playbook \"$@\""))?;
+    let set_mode = |name: &str, mode| std::fs::set_permissions(at(name), PermissionsExt::from_mode(mode));
+    set_mode("ansible-playbook", 0o755)?;
+    let path = format!("{}:{path}", wrapper.with_file_name("").display());
+    let list = || bed.ends("core.inventory", json!({"inventory": file, "pattern": "web", "env": {"PATH": path}}));
+
+    for (folder, mode) in [("group_vars", 0), ("group_vars/web", 0o444)] {
+        set_mode(folder, mode)?;
+        let failed = list().await?;
+        set_mode(folder, 0o755)?;
+        assert!(text(&failed["result"]["stderr"]).contains(&format!("{folder} can't be read: Permission")), "{failed}");
+        assert_eq!(failed["status"], "failed");
+    }
+    set_mode("group_vars/db", 0)?;
+    let found = list().await?;
+    set_mode("group_vars/db", 0o755)?;
+    assert_eq!(found["result"]["result"]["targets"], json!(["ana@web1"]), "{found}");
     Ok(())
 }

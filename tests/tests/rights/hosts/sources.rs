@@ -94,3 +94,33 @@ async fn an_exported_test_has_the_groups_of_its_run() -> Result<()> {
     assert_has(fleet.squall("pack test ops").unwrap_err(), "List its hosts in the test");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sync_renames_hosts_and_prunes_only_those_that_are_gone() -> Result<()> {
+    let Some(path) = e2e::ansible::Ansible::Debian12.path()? else { return Ok(()) };
+    let Some(fleet) = Fleet::start(&[("PATH", &path)]).await? else { return Ok(()) };
+    let odd = "'2001:db8::1': {}, '42': {ansible_host: 192.0.2.42}";
+    let write = |hosts: &str| {
+        let groups = format!("{{Büro West: {{hosts: {{{odd}}}}}, '2024': {{hosts: {{{hosts}}}}}}}");
+        fleet.write("hosts.yaml", format!("all: {{children: {groups}}}"))
+    };
+    write("app1: {}, app2: {ansible_user: ana}, app3: {ansible_port: 2222}, gone: {}")?;
+    let sync = format!("host sync prod --inventory {} --yes --prune", fleet.path("hosts.yaml"));
+    let plan = fleet.st2(&sync)?;
+    for line in ["+ host 2001_db8__1", "host \"42\" is host_42", "group \"Büro West\" is Buro_West", "6 added"] {
+        assert_has(&plan, line);
+    }
+    let office = fleet.admin.get("/v1/hosts?group=Buro_West").await?;
+    assert_eq!([&office[0]["address"], &office[1]["address"]], ["2001:db8::1", "192.0.2.42"]);
+
+    fleet.st2("host maintenance app2 --reason disk")?;
+    let mut before = fleet.admin.get("/v1/hosts").await?;
+    write("app1: {}, app2: {ansible_user: '{{ of_a_play }}'}, app3: {ansible_connection: winrm}")?;
+    let plan = fleet.st2(&format!("{sync} --pattern app*"))?;
+    assert_has(&plan, "0 added, 0 changed, 1 removed");
+    assert_has(&plan, "keep their settings and groups: 2001_db8__1, app2, app3, host_42.");
+    before.as_array_mut().unwrap().retain(|host| host["name"] != "gone");
+    assert_eq!(fleet.admin.get("/v1/hosts").await?, before);
+    assert_eq!(fleet.admin.get("/v1/hosts/app2").await?["groups"], json!(["group_2024"]));
+    Ok(())
+}

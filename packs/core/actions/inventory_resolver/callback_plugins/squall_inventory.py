@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import stat
 from typing import Any
 
 from ansible import constants
@@ -30,10 +31,47 @@ class CallbackModule(CallbackBase):
             if "@" in pattern:
                 inventory.subset(pattern)
                 pattern = "all"
-            answer = {"hosts": [settings(play, host) for host in inventory.get_hosts(pattern, ignore_restrictions=True)]}
+            hosts = inventory.get_hosts(pattern, ignore_restrictions=True)
+            require_readable_variables(inventory._sources, hosts)
+            listed = {"hosts": [str(name) for name in inventory.hosts], "groups": [str(name) for name in inventory.groups]}
+            answer = {"hosts": [settings(play, host) for host in hosts], "listed": listed}
         except AnsibleError as error:
             answer = {"error": str(error)}
         print(f"\nsquall_inventory: {json.dumps(answer)}", flush=True)
+
+
+def require_readable_variables(sources: list[str], hosts: list[Any]) -> None:
+    """Fails if the hosts may have variables that Ansible would skip, because it can't tell that their files exist."""
+    groups = {"all", *(group.name for host in hosts for group in host.get_groups())}
+    owners = {"group_vars": groups, "host_vars": {host.name for host in hosts}}
+    suffixes = ["", *(f".{extension.lstrip('.')}" for extension in constants.YAML_FILENAME_EXTENSIONS)]
+    for source in filter(os.path.exists, sources):
+        base = source if os.path.isdir(source) else os.path.dirname(source)
+        for kind, names in owners.items():
+            folder = os.path.join(base, kind)
+            try:
+                if is_folder(folder):
+                    for name in names:
+                        for suffix in suffixes:
+                            visit(f"{folder}/{name}{suffix}", suffixes)
+            except OSError as error:
+                path = os.path.normpath(error.filename)
+                raise AnsibleError(f"The inventory's variables in {path} can't be read: {error.strerror}.") from None
+
+
+def is_folder(path: str) -> bool:
+    """Raises OSError for a broken link, and for a folder whose files are out of reach."""
+    if not os.path.lexists(path) or not stat.S_ISDIR(os.stat(path).st_mode):
+        return False
+    os.stat(f"{path}/.")
+    return True
+
+
+def visit(path: str, suffixes: list[str]) -> None:
+    if is_folder(path):
+        for name in os.listdir(path):
+            if not name.startswith(".") and not name.endswith("~") and os.path.splitext(name)[1] in suffixes:
+                visit(f"{path}/{name}", suffixes)
 
 
 def settings(play: Any, host: Any) -> dict[str, object]:
