@@ -138,7 +138,11 @@ async fn rows_are_as_recorded() {
         let runner = to_object::<RunnerType>;
         compare(services, shared, (&format!("runnertypes/{file}"), "name"), &["enabled"], runner).await;
     }
-    for theirs in recorded(shared, "policies/001-types-list.json") {
+    for mut theirs in recorded(shared, "policies/001-types-list.json") {
+        // Squall can also retry abandoned executions.
+        if let Some(Value::Array(outcomes)) = theirs["parameters"].pointer_mut("/retry_on/enum") {
+            outcomes.push("abandoned".into());
+        }
         let ours = builtin::policy_types().into_iter().find(|ours| theirs["ref"] == ours.reference).unwrap();
         let ours = without_descriptions(&to_object(&ours).into());
         for (field, value) in theirs.iter().filter(|(field, _)| *field != "id") {

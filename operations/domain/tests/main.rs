@@ -13,6 +13,7 @@ mod leases;
 mod redundancy;
 mod resources;
 mod results;
+mod retries;
 mod running_claims;
 mod secrets;
 mod short_secrets;

@@ -35,7 +35,8 @@ impl ClusterNodes for Nodes {
     }
 
     fn supports(&self, feature: Feature) -> bool {
-        ![Feature::PROTECTED_SECRETS, Feature::WAITS].contains(&feature) || self.0.load(Ordering::SeqCst)
+        let newer = [Feature::PROTECTED_SECRETS, Feature::WAITS, Feature::ABANDONED_RETRIES];
+        !newer.contains(&feature) || self.0.load(Ordering::SeqCst)
     }
 }
 

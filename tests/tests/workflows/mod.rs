@@ -1,5 +1,6 @@
 //! Workflows on a real node: the examples, and requests to pause, cancel and re-run them.
 
+mod abandoned_retries;
 mod approvals;
 pub mod bed;
 mod choices;

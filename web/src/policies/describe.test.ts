@@ -9,6 +9,7 @@ it.each([
     "2 at a time with the same host, env, others are canceled",
   ],
   ["action.retry", { retry_on: "timeout" }, "Up to 2 retries on timeout"],
+  ["action.retry", { retry_on: "abandoned" }, "Up to 2 retries on abandonment"],
   [
     "action.retry",
     { retry_on: "failure", max_retry_count: 3, delay: 10 },

@@ -1,7 +1,7 @@
 import type { Policy } from "../api/policies.ts";
 import { isFields } from "../api/values.ts";
 
-const WORDS: Record<string, string> = { failure: "failure", timeout: "timeout" };
+const WORDS: Record<string, string> = { failure: "failure", timeout: "timeout", abandoned: "abandonment" };
 
 /** Says in a sentence what a policy does; the type's name for one that this page doesn't know. */
 export function describePolicy({

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::file_schemas::FileKind;
+use domain::executions::retries_abandoned;
 use domain::executions::wait::permits::host_locks;
 use domain::services::catalog::host_parameters::host_parameters;
 use model::schema::validate_parameters;
-use model::suggest;
 use model::time::window::Window;
+use model::{WorkflowLanguage, suggest};
 use serde_json::{Value, json};
 
 use super::calls::Signature;
@@ -38,6 +39,13 @@ pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {
             "This policy locks nothing, because no parameter of \"{reference}\" names hosts. Add one with format: host."
         );
         findings.warning(Code::IgnoredValue, policy.place.at("resource_ref"), message);
+    }
+    if retries_abandoned(policy.text("/policy_type"), policy.content["parameters"].get("retry_on"))
+        && WorkflowLanguage::from_runner_type(&action.runner_type).is_some()
+    {
+        let message =
+            "This policy retries nothing, because a workflow outlives its node. Give \"retry\" to its steps or tasks.";
+        findings.warning(Code::IgnoredValue, policy.place.at("parameters.retry_on"), message);
     }
     // An action without parameters accepts any.
     let attributes = policy.content["parameters"]["attributes"].as_array().filter(|_| !signature.parameters.is_empty());

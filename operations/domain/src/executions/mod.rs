@@ -39,7 +39,7 @@ pub use run::claim::{
 pub use run::external::{hand_over, is_external, next_check};
 pub use run::finish::{Outcome, adopt, finish, finish_masking};
 pub use run::output::{OutputPosition, append_output};
-pub use run::retry_policy::RETRY_POLICY;
+pub use run::retry_policy::{RETRY_POLICY, retries_abandoned};
 pub use run::running_claims::RunningClaims;
 pub use wait::schedule::{NextStep, delay, enqueue_for_run, next_step};
 

@@ -173,6 +173,9 @@ pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
         approval_policy::POLICY if policy.parameters.contains_key(REMIND) => services.require(Feature::REMINDERS),
         crate::executions::wait::permits::host_locks::POLICY => services.require(Feature::HOSTS),
         approval_policy::POLICY | window::POLICY => services.require(Feature::START_POLICIES),
+        kind if super::retries_abandoned(kind, policy.parameters.get("retry_on")) => {
+            services.require(Feature::ABANDONED_RETRIES)
+        }
         _ => Ok(()),
     }
 }

@@ -1,7 +1,8 @@
 //! The retry policy `action.retry`: one new execution per failure, at most `max_retry_count`, each after its delay.
 
 use model::execution::context::{Field, RetryState};
-use model::{Execution, ExecutionContext, Policy, Status};
+use model::execution::remote_work::hosts_in;
+use model::{Execution, ExecutionContext, Policy, ResultValue, Status};
 use serde_json::Value;
 
 use crate::executions::admit::{AdmittedExecution, Retry, admit};
@@ -9,10 +10,16 @@ use crate::executions::report::completion_triggers::follower_id;
 use crate::{DomainError, Result, Services};
 
 pub const RETRY_POLICY: &str = "action.retry";
+const ABANDONED: &str = "abandoned";
+
+/// Returns `true` for a policy that retries abandoned executions.
+pub fn retries_abandoned(policy_type: &str, retry_on: Option<&Value>) -> bool {
+    policy_type == RETRY_POLICY && retry_on.is_some_and(|outcome| outcome == ABANDONED)
+}
 
 /// Prepares the new executions that retry this one. The delay is stored with them, so it survives restarts.
 pub(crate) async fn retries(services: &Services, execution: &Execution) -> Result<Vec<AdmittedExecution>> {
-    if !matches!(execution.status, Status::Failed | Status::Timeout) {
+    if !matches!(execution.status, Status::Failed | Status::Timeout | Status::Abandoned) {
         return Ok(Vec::new());
     }
     let mut retries = Vec::new();
@@ -34,7 +41,7 @@ pub(crate) fn next_retry(policy: &Policy, execution: &Execution) -> Option<u64> 
     let wanted = match execution.status {
         Status::Failed => "failure",
         Status::Timeout => "timeout",
-        // The outcome of an abandoned execution is unknown, so it never runs again by itself.
+        Status::Abandoned if has_stopped(execution) => ABANDONED,
         _ => return None,
     };
     let parent = &execution.context.parent;
@@ -53,6 +60,16 @@ pub(crate) fn next_retry(policy: &Policy, execution: &Execution) -> Option<u64> 
     let before = execution.context.server.policies.get().and_then(|policies| policies.retry.get());
     let count = before.and_then(|retry| retry.retry_count.get().copied()).unwrap_or(0).saturating_add(1);
     (applies && count <= max).then_some(count)
+}
+
+/// Returns `false` if a part of an abandoned execution may still run: on a host, in an outside system, or as a workflow's task.
+fn has_stopped(execution: &Execution) -> bool {
+    let is_outside = execution.external.as_ref().is_some_and(|work| !work.reference.is_empty());
+    let names_hosts = match &execution.result {
+        Some(ResultValue::Inline(result)) => !hosts_in(&result.clone().into(), false).is_empty(),
+        Some(ResultValue::Blob { .. }) | None => false,
+    };
+    !execution.action_is_workflow && !is_outside && !names_hosts && execution.unconfirmed_hosts().is_empty()
 }
 
 /// Returns `true` for the record of a request whose parameters couldn't be rendered. It has their templates, which a retry
