@@ -53,6 +53,7 @@ pub enum Code {
     PolicyDeadlock,
     BlockedCleanup,
     MissingLimit,
+    SharedPath,
     UnusedWebhook,
     PlaintextSecret,
     UndecryptedKey,

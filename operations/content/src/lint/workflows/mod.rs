@@ -10,6 +10,7 @@ mod inquiries;
 mod jinja_names;
 mod mistral;
 mod orquesta;
+mod shared_paths;
 mod steps;
 mod waits;
 

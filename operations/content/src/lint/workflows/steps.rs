@@ -3,7 +3,7 @@
 use model::Object;
 use workflow::steps::{Body, Steps};
 
-use super::{Workflow, config_keys};
+use super::{Workflow, config_keys, shared_paths};
 use crate::lint::calls::Call;
 use crate::lint::code::Notation;
 use crate::lint::findings::{Findings, Place};
@@ -18,6 +18,7 @@ pub fn read(file: &Object, place: &Place, findings: &mut Findings) -> Workflow {
             fault.message,
         );
     }
+    shared_paths::check(&steps, place, findings);
     let mut calls = Vec::new();
     for (section, list) in steps.lists() {
         for (outer, step) in
