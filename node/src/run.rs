@@ -31,7 +31,7 @@ use crate::mounted::MountedFiles;
 use crate::node_report::publish_node_report;
 use crate::pack_watch::{self, WatchedPack};
 use crate::public_names::PublicNames;
-use crate::restart::{Program, Restarts};
+use crate::restart::{Program, Restarts, Turn};
 use crate::roles::{RoleContext, Roles};
 use crate::secrets::{self, Secrets};
 use crate::servers::{self, Opened};
@@ -135,7 +135,8 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<Ending> {
     };
     stop.run_until_cancelled(begin).await;
     let has_demo = extras.demo && console::register_demo(&services).await;
-    let mut restarts = Restarts::open(&config, extras.program, &readiness).await;
+    let turn = Turn::new(name.clone(), membership.group.clone(), services.store.clone());
+    let mut restarts = Restarts::open(&config, extras.program, turn, &readiness).await;
     addresses.write(&data.root)?;
     readiness.complete_start();
     tracing::info!(data_dir = %data.root.display(), %addresses, "the node is ready");

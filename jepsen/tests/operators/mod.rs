@@ -4,6 +4,7 @@ mod backups;
 mod groups;
 mod majority;
 mod redundancy;
+mod restarts;
 mod restores;
 mod support;
 mod upgrade;

@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use model::{Clock, Id, SystemClock};
 
-use super::{Progress, Status, request_file};
+use super::{Progress, START_TIMEOUT, Status, request_file};
 use crate::command::{ExitError, print};
 use crate::data_dir::DataDir;
 use crate::host::{LocalNode, data_dir};
@@ -17,7 +17,6 @@ use crate::listen::Addresses;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Time in which the node must take the request. It is shorter than systemd's limit for a reload.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
-const START_TIMEOUT: Duration = Duration::from_secs(180);
 /// Exit code if there is no node that can wait for its actions.
 const UNSUPPORTED: u8 = 3;
 const NEEDS_ACCESS: &str = "this command must run as root or as the node's user";

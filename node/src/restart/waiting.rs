@@ -1,4 +1,5 @@
-//! The node's side of a restart: waits for a request, and then for a moment at which no action runs.
+//! The node's side of a restart: waits for a request, and then for a moment at which no action runs and it is
+//! the node's turn.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -9,14 +10,16 @@ use model::{Clock, Id, SystemClock};
 use runners::{RunnerLoad, RunningAction};
 use tokio::time::sleep;
 
+use super::obstacle::Obstacle;
 use super::phase::{Limits, Phase};
-use super::{Program, Progress, Status, request_file};
+use super::{Program, Progress, Status, Turn, request_file};
 use crate::config::Config;
 use crate::health::NodeReadiness;
 use crate::upkeep::warnings::Warnings;
 
 const REQUEST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+const PEER_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of running actions that are named.
 const MAX_NAMED: usize = 10;
 /// Younger actions aren't named, so that short ones don't change the status all the time.
@@ -27,6 +30,7 @@ pub struct Restarts {
     program: Program,
     limits: Limits,
     runners: Option<RunnerLoad>,
+    turn: Turn,
     warnings: Warnings,
     status: Status,
     written: Option<Status>,
@@ -34,12 +38,13 @@ pub struct Restarts {
 
 impl Restarts {
     /// Shows that this node takes requests. This start has fulfilled any earlier one.
-    pub async fn open(config: &Config, program: Program, readiness: &NodeReadiness) -> Self {
+    pub async fn open(config: &Config, program: Program, turn: Turn, readiness: &NodeReadiness) -> Self {
         let mut restarts = Self {
             data_dir: config.node.data_dir.clone(),
             program,
             limits: Limits { wait: config.node.restart_wait.0, hold: config.node.restart_hold.0 },
             runners: readiness.runners.get().cloned(),
+            turn,
             warnings: readiness.warnings.clone(),
             status: Status { started_at: SystemClock.now(), request: None, progress: Progress::None },
             written: None,
@@ -54,10 +59,11 @@ impl Restarts {
         let _ = tokio::fs::remove_file(Status::file(&self.data_dir)).await;
     }
 
-    /// Returns once a restart is wanted, no action runs, and none can start.
+    /// Returns once a restart is wanted, no action runs, none can start, and the node has the turn.
     pub async fn until_due(&mut self) {
         loop {
             sleep(REQUEST_CHECK_INTERVAL).await;
+            self.turn.release().await;
             let request = self.request().await;
             if request == self.status.request {
                 continue;
@@ -81,27 +87,55 @@ impl Restarts {
 
     /// Returns `false` if the request is withdrawn.
     async fn until_idle(&mut self) -> Result<bool> {
-        let mut phase = Phase::Waiting { since: Instant::now() };
+        let requested_at = Instant::now();
+        let mut phase = Phase::Waiting { since: requested_at };
+        let (mut next_peer_check, mut hindered_since) = (requested_at, None);
         loop {
             let request = self.request().await;
             let is_new = std::mem::replace(&mut self.status.request, request) != request;
             if request.is_none() {
                 return Ok(false);
             }
-            let is_idle = self.hold_if_idle();
+            let mut obstacle = None;
+            if Instant::now() >= next_peer_check {
+                obstacle = self.turn.obstacle().await;
+                next_peer_check = Instant::now() + PEER_CHECK_INTERVAL;
+            }
+            let is_idle = obstacle.is_none() && self.hold_if_idle();
             // The configuration may have changed during the wait.
             if is_new || is_idle {
                 self.program.check().await?;
             }
             if is_idle {
-                return Ok(true);
+                let Err(found) = self.turn.take().await else { return Ok(true) };
+                obstacle = Some(found);
             }
+            if let Some(obstacle) = obstacle {
+                // The hold gets its whole time again afterwards.
+                if matches!(phase, Phase::Holding { .. }) {
+                    phase = Phase::Waiting { since: requested_at };
+                }
+                self.wait_for_peers(&obstacle, *hindered_since.get_or_insert_with(Instant::now)).await;
+                continue;
+            }
+            hindered_since = None;
             let actions = self.runners.as_ref().map(RunnerLoad::actions).unwrap_or_default();
             phase = phase.next(self.limits, &Vec::from_iter(actions.iter().map(|action| action.id)), Instant::now());
             self.set_held(matches!(phase, Phase::Holding { .. }));
             self.show_wait(&phase, actions).await;
             sleep(IDLE_CHECK_INTERVAL).await;
         }
+    }
+
+    /// Lets the node work as usual until the next check, because the others may depend on it.
+    async fn wait_for_peers(&mut self, obstacle: &Obstacle, since: Instant) {
+        self.set_held(false);
+        let is_overdue = since.elapsed() >= self.limits.hold;
+        let warning = obstacle.warning(is_overdue);
+        let text = warning.text.clone();
+        self.show(if is_overdue { Progress::Blocked(text) } else { Progress::Waiting(text) }, Some(warning)).await;
+        self.turn.release().await;
+        sleep(PEER_CHECK_INTERVAL).await;
     }
 
     fn hold_if_idle(&self) -> bool {
