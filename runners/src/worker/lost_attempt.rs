@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use domain::executions::run::remote_work::{STOP_TIMEOUT, lost_runner_error};
-use model::execution::remote_work::HOSTS_FIELD;
+use model::execution::remote_work::{HOST_FLAG, HOSTS_FIELD, PLAYBOOK_ACTION};
 use model::{Execution, Status};
-use serde_json::json;
+use serde_json::{Map, Value, json};
 
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 
@@ -32,5 +32,25 @@ pub fn outcome(execution: &Execution, unconfirmed: &BTreeSet<String>, obstacle: 
     if !unconfirmed.is_empty() {
         outcome.result.insert(HOSTS_FIELD, json!(unconfirmed));
     }
+    let hosts = execution.unconfirmed_hosts().into_iter().map(|host| (host_result(unconfirmed.contains(&host)), host));
+    let hosts = Map::from_iter(hosts.map(|(result, host)| (host, result)));
+    if execution.action == PLAYBOOK_ACTION {
+        outcome.result.insert("hosts", Value::Object(hosts));
+        return outcome;
+    }
+    for (host, result) in hosts {
+        if outcome.result.get(&host).is_none() {
+            outcome.result.insert(&host, result);
+        }
+    }
     outcome
+}
+
+/// Returns a host's part of the result. Its exit code and its output were lost with the node.
+fn host_result(may_still_run: bool) -> Value {
+    if may_still_run {
+        json!({"failed": true, "error": "The command may still be running.", HOST_FLAG: true})
+    } else {
+        json!({"failed": true, "error": "The command is no longer running, and its outcome is unknown."})
+    }
 }

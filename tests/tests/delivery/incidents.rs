@@ -231,3 +231,30 @@ async fn failure_in_a_nested_workflow_has_the_exit_code_and_output() -> Result<(
     assert!(mail.text.contains("Task: hosts.patch"), "{mail:?}");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failed_cleanup_is_reported_although_no_reminder_is_due() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let bed = Bed::start(NodeOptions::default()).await?;
+    let undo = json!({"action": "core.local", "input": {"cmd": "exit <% ctx(code) %>"}});
+    let tasks = json!({"change": {"action": "ops.job"}, "undo": undo});
+    let definition = json!({"version": 1.0, "input": ["code"], "tasks": tasks, "on_failure": ["undo"]});
+    let parameters = json!({"code": {"type": "integer"}});
+    let roll = json!({"name": "roll", "runner_type": "orquesta", "entry_point": "workflows/roll.yaml", "parameters": parameters});
+    let files = json!({
+        "routes/mail.yaml": route(&smtp, "mail"),
+        "actions/job.yaml": job(1),
+        "actions/roll.yaml": roll,
+        "actions/workflows/roll.yaml": definition,
+    });
+    set_files(&bed, files).await?;
+    bed.api.run("ops.roll", json!({"code": 0})).await?;
+    smtp.wait_for("Failed: ops.roll").await;
+    for code in [0, 7] {
+        bed.api.finished(&bed.api.run("ops.roll", json!({"code": code})).await?, TIMEOUT).await;
+    }
+    let mail = smtp.wait_for("Still failing").await;
+    assert!(mail.text.contains("on_failure: Exit code 7"), "{}", mail.text);
+    assert_eq!(subjects(&bed, &smtp, "ops.mail").await?, ["Failed: ops.roll", "Still failing: ops.roll"]);
+    Ok(())
+}

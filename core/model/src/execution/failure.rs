@@ -16,6 +16,9 @@ pub struct FailureSummary {
     pub stderr: String,
     /// The first 1,000 failed hosts of all tasks and items. The first 20 have their causes.
     pub hosts: Vec<FailedHost>,
+    /// Set if a task of `on_failure` or `finally` has failed, also in a nested workflow.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_failed_cleanup: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

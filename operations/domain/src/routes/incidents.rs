@@ -1,5 +1,7 @@
 //! Stores each change of an incident in one commit with the message that reports it.
 
+use std::time::Duration;
+
 use futures::future::BoxFuture;
 use model::outbox::Notification;
 use model::route::RouteEvent;
@@ -10,7 +12,7 @@ use store::{Batch, Condition, Order, Query, StoreExt};
 use super::audience::{Job, jobs_of_run};
 use super::messages::{self, ProblemReport};
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
-use crate::{Result, Services};
+use crate::{Result, Services, outbox};
 
 /// Number of executions that are searched for a success that has overtaken a problem.
 const MAX_SEARCHED_RUNS: u64 = 1_000;
@@ -30,11 +32,20 @@ pub(crate) async fn on_problem(services: &Services, jobs: &[Job], report: &Probl
         let is_excess =
             job.key.is_some() && !is_open(services, job).await? && open_keys(services, job).await? >= MAX_OPEN_KEYS;
         let job = &if is_excess { job.without_key() } else { job.clone() };
+        // With this id, a repeated event adds no second message.
+        let urgent = report
+            .urgent_run
+            .map(|run| Id::derive("urgent", report.at, &[&run.to_string(), &job.route.id.to_string()]));
+        let remind_every = if urgent.is_some() { Duration::ZERO } else { job.route.remind_every.0 };
         let decide = |incident: &mut Incident| {
-            let alert = incident.on_problem(report.problem, report.at, job.route.remind_every.0, services.now())?;
+            let alert = incident.on_problem(report.problem, report.at, remind_every, services.now())?;
             Some(messages::problem(job, incident, report, alert))
         };
-        change(services, job, decide).await?;
+        change(services, job, urgent, decide).await?;
+        if let Some(id) = urgent {
+            let message = messages::overtaken_problem(job, report);
+            outbox::add(services, &OutboxMessage::for_route(id, &job.route, message, services.now())).await?;
+        }
         catch_up(services, job, report).await?;
     }
     Ok(())
@@ -97,7 +108,7 @@ async fn on_success(services: &Services, job: &Job, run: &Execution) -> Result<(
             .map(|(at, recovery)| Box::new(OutboxMessage::for_route(Id::fresh(at), &job.route, recovery, at)));
         None
     };
-    change(services, job, decide).await
+    change(services, job, None, decide).await
 }
 
 /// Reports the recovery of flapping jobs that have calmed down, and may never run again.
@@ -147,10 +158,11 @@ async fn catch_up(services: &Services, job: &Job, report: &ProblemReport) -> Res
     Ok(())
 }
 
-/// Changes a job's incident.
+/// Changes a job's incident. Its message gets a new id, unless `message_id` is set.
 async fn change(
     services: &Services,
     job: &Job,
+    message_id: Option<Id>,
     decide: impl Fn(&mut Incident) -> Option<Notification> + Send,
 ) -> Result<()> {
     let (id, mut retries) = (job.incident_id(), ConflictRetries::default());
@@ -158,8 +170,9 @@ async fn change(
         let stored = services.store.read::<Incident>(id).await?;
         let before = stored.as_ref().map_or_else(|| Incident::new(id), |stored| stored.doc.clone());
         let (mut incident, now) = (before.clone(), before.message_time(services.now()));
-        let message = decide(&mut incident)
-            .map(|notification| OutboxMessage::for_route(Id::fresh(now), &job.route, notification, now));
+        let message = decide(&mut incident).map(|notification| {
+            OutboxMessage::for_route(message_id.unwrap_or_else(|| Id::fresh(now)), &job.route, notification, now)
+        });
         if incident == before {
             return Ok(());
         }

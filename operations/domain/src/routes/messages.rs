@@ -1,9 +1,9 @@
 //! The wording of messages about jobs. All of it is plain text, which the senders escape.
 
-use model::Timestamp;
 use model::execution::failure::{FailedHost, FailureSummary};
 use model::outbox::{Fact, Notification, NotificationKind};
 use model::route::incident::{Alert, Incident, Problem};
+use model::{Id, Timestamp};
 
 use super::audience::Job;
 
@@ -20,6 +20,8 @@ pub(crate) struct ProblemReport {
     pub cause: String,
     pub facts: Vec<Fact>,
     pub link: String,
+    /// Set for a run that may have left hosts half changed. It gets a message, whatever was reported before.
+    pub urgent_run: Option<Id>,
 }
 
 pub(crate) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, alert: Alert) -> Notification {
@@ -36,6 +38,15 @@ pub(crate) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, al
         ("Note", incident.is_flapping().then(|| FLAPPING_NOTE.to_owned())),
     ]));
     about(job, incident, report.link.clone(), message)
+}
+
+/// Returns the message about a failure that later outcomes have overtaken. It belongs to no incident.
+pub(crate) fn overtaken_problem(job: &Job, report: &ProblemReport) -> Notification {
+    let mut message =
+        Notification::new(NotificationKind::Failed, format!("Failed: {}", job.name()), report.cause.as_str());
+    message.facts = [job_facts(job), report.facts.clone()].concat();
+    message.link = Some(report.link.clone());
+    message
 }
 
 pub(crate) fn recovery(job: &Job, incident: &Incident, at: Timestamp, link: String) -> Notification {

@@ -53,10 +53,13 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
     if jobs.is_empty() {
         return Ok(());
     }
-    if let Some(approval) = rejected_approval(services, &run, &cause).await? {
+    let tail = summary::read(services, &run).await?;
+    // A cancellation hides a failed cleanup of a nested workflow among its other failures.
+    let has_hidden_failure = run.hidden_failure.as_ref().is_some_and(|hidden| hidden.policy.is_none());
+    let is_urgent = tail.has_failed_cleanup || has_hidden_failure || !run.unconfirmed_hosts().is_empty();
+    if !is_urgent && let Some(approval) = rejected_approval(services, &run, &cause).await? {
         return approvals::on_rejection(services, &jobs, &run, approval, &cause).await;
     }
-    let tail = summary::read(services, &run).await?;
     let cause = failure_text(&cause, &tail);
     let report = ProblemReport {
         problem: Problem::Failed,
@@ -71,6 +74,7 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
             ("Time", Some(time(at))),
         ]),
         link: services.settings.execution_url(run.id),
+        urgent_run: is_urgent.then_some(run.id),
     };
     incidents::on_problem(services, &jobs, &report).await
 }
@@ -109,6 +113,7 @@ async fn on_failed_rule(services: &Services, instance: &TriggerInstance) -> Resu
         cause: failure.cause,
         facts: facts([("Status", Some("couldn't start".to_owned())), ("Time", Some(time(at)))]),
         link: failure.web_url,
+        urgent_run: None,
     };
     incidents::on_problem(services, &jobs, &report).await
 }
@@ -126,6 +131,7 @@ async fn on_late_tick(services: &Services, instance: &TriggerInstance) -> Result
         cause: tick.cause,
         facts: facts([("Scheduled", Some(time(tick.scheduled_at))), ("Deadline", Some(time(tick.deadline)))]),
         link: tick.web_url,
+        urgent_run: None,
     };
     incidents::on_problem(services, &jobs, &report).await
 }

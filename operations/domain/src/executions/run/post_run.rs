@@ -34,9 +34,12 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
         let mut instances = notifications(services, &execution).await?;
         instances.extend(action_trigger(services, &execution).await?);
         // A window may stay closed for days.
-        if retries.iter().all(|retry| retry.execution().awaited_window(services.now()).is_some()) {
-            instances.extend(Box::pin(failure_trigger(services, &execution)).await?);
+        let is_final = retries.iter().all(|retry| retry.execution().awaited_window(services.now()).is_some());
+        let failure = if is_final { Box::pin(failure_trigger(services, &execution)).await? } else { None };
+        if execution.remote_work.is_some() {
+            Box::pin(routes::report_unconfirmed_hosts(services, &execution, failure.is_some())).await?;
         }
+        instances.extend(failure);
         for instance in &mut instances {
             let teams = services.rbac.teams().await?;
             instance.team = team_of_report(&teams, &instance.trigger, &execution).map(|team| team.name.clone());

@@ -10,6 +10,7 @@ const MAX_DEPTH: usize = 10;
 /// Message of workflows for tasks whose own result says more.
 const SEE_RESULT: &str = "Execution failed. See result for details";
 const TIMED_OUT: &str = "Execution timed out. See result for details";
+const ABANDONED: &str = "Execution was abandoned";
 /// Part of the message for a task that has run out of attempts.
 const POLLING: &str = "retry.until was still false";
 
@@ -69,6 +70,7 @@ fn of_workflow(result: &Value, depth: usize) -> Option<String> {
         let message = error.get("message").and_then(Value::as_str).and_then(last_line);
         match message {
             Some(message) if message.starts_with(TIMED_OUT) => of_timeout(error).or(Some(message)),
+            Some(message) if message.starts_with(ABANDONED) => of_abandoned(error).or(Some(message)),
             Some(message) if !message.starts_with(SEE_RESULT) => Some(message),
             _ if error["task_id"] == "fail" => Some("A transition ran the command fail.".to_owned()),
             message => below(error).or(message),
@@ -88,6 +90,13 @@ fn of_timeout(error: &Value) -> Option<String> {
         result.as_object().into_iter().flat_map(|hosts| hosts.values()).filter(|host| host["timeout"] == true);
     let reason = result["error"].as_str().or_else(|| hosts.next()?["error"].as_str()).and_then(last_line);
     Some(format!("Task {task}: {}", reason.as_deref().unwrap_or("Execution timed out.")))
+}
+
+/// Names the task, and the node or host that its result blames.
+fn of_abandoned(error: &Value) -> Option<String> {
+    let result = &error["result"];
+    let reason = result["error"].as_str().and_then(last_line).or_else(|| of_hosts(result, MAX_DEPTH - 1))?;
+    Some(format!("Task {} was abandoned: {reason}", error["task_id"].as_str()?))
 }
 
 fn of_action(result: &Value) -> Option<String> {
@@ -172,6 +181,10 @@ mod tests {
                     "db1": {"timeout": true, "error": "db1 is late"},
                 }}]}),
                 Some("Task patch: db1 is late"),
+            ),
+            (
+                json!({"errors": [{"task_id": "patch", "message": ABANDONED, "result": {"error": "n1 was lost."}}]}),
+                Some("Task patch was abandoned: n1 was lost."),
             ),
             (chain, Some("web1: full")),
             (

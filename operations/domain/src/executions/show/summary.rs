@@ -52,7 +52,13 @@ pub(crate) async fn of_result(
     summary.exit_code = process["return_code"].as_i64().or_else(|| process["exit_code"].as_i64());
     (summary.stdout, summary.stderr) = (last_lines(&process["stdout"]), last_lines(&process["stderr"]));
     add_hosts(&result, &mut summary.hosts);
+    summary.has_failed_cleanup = execution.action_is_workflow && has_failed_cleanup(&result);
     Ok(summary)
+}
+
+fn has_failed_cleanup(result: &Value) -> bool {
+    let mut tasks = fault::lasting_errors(result).chain(result["tasks"].as_array().into_iter().flatten());
+    tasks.any(|task| task["cleanup"].is_string() || has_failed_cleanup(&task["result"]))
 }
 
 fn failed_hosts(result: &Value) -> impl Iterator<Item = (&String, &Value)> {
