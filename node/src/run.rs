@@ -396,6 +396,7 @@ pub fn settings(config: &Config, data: &DataDir, system_packs: &std::path::Path)
             || data.root.join(backup::DIVERGED).exists(),
         pools: config.runners.pools.clone(),
         pool_timeout: config.runners.pool_timeout.0,
+        confirmation_timeout: config.runners.confirmation_timeout.0,
         filter_executions: config.rbac.filter_executions,
         max_user_datastore_size: config.keyvalue.max_user_size,
         ..Settings::default()

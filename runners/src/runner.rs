@@ -51,6 +51,11 @@ pub trait Runner: Send + Sync {
         Ok(())
     }
 
+    /// Removes each of a completed execution's hosts on which none of its processes is left. Stops nothing.
+    async fn confirm_end(&self, _run: &mut Attempt<'_>, _hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {
+        Ok(())
+    }
+
     /// Returns the result of a runner that starts nothing and always succeeds with the same result. The pool then stores
     /// the outcome together with the claim, and doesn't call [`run`](Self::run).
     fn fixed_result(&self) -> Option<Value> {

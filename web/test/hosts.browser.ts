@@ -1,8 +1,9 @@
 /** Registered hosts on a node of their own. */
 import { expect, it, onTestFinished } from "vitest";
-import { launch, picture, signIn, visit } from "./browser.ts";
+import { call, finished, login, start } from "./api.ts";
+import { checkAccessibility, launch, picture, signIn, visit } from "./browser.ts";
 import { setUpHosts } from "./hostsJourney.ts";
-import { createData, removeData, startNode } from "./node.ts";
+import { createData, PASSWORD, removeData, startNode } from "./node.ts";
 import { servePages } from "./pages.ts";
 import { Fleet } from "./sshd.ts";
 
@@ -21,5 +22,19 @@ it("generates a key, runs a script on a group, and recovers from a changed host 
   onTestFinished(() => picture(page, "hosts-end"));
   await signIn(page);
   await setUpHosts(page, fleet);
+
+  // The end of a raw command can't be confirmed, so its host stays locked.
+  const api = await login(node.base, PASSWORD);
+  const policy = { name: "lock", pack: "default", resource_ref: "core.remote" };
+  await call(api, "POST", "/policies", { ...policy, policy_type: "action.concurrency.host" });
+  const raw = await start(api, "core.remote", { hosts: "host:web1", cmd: "sleep 30", raw: true, timeout: 1 });
+  await finished(api, raw.id);
+  await page.goto("/hosts/web1");
+  const lock = page.getByRole("region", { name: "Lock", exact: true });
+  await lock.getByText("may still be running there").waitFor();
+  await checkAccessibility(page);
+  await lock.getByRole("button", { name: "Release the lock" }).click();
+  await page.getByRole("button", { name: "Release", exact: true }).click();
+  await lock.waitFor({ state: "detached" });
   expect(faults).toEqual([]);
 });

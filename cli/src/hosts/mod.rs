@@ -5,9 +5,10 @@ mod login_test;
 mod sync;
 mod view;
 
+use api::executions::ReleaseExecutionLocks;
 use api::hosts::{
-    DeleteHost, EndMaintenance, GetHost, HostSettings, NewMaintenance, SetHost, StartMaintenance, TrustHostKey,
-    TrustedKey,
+    DeleteHost, EndMaintenance, GetHost, HostSettings, NewMaintenance, ReleaseHostLock, SetHost, StartMaintenance,
+    TrustHostKey, TrustedKey,
 };
 use api_client::IntoRequest;
 use model::host::selector::Selector;
@@ -34,6 +35,10 @@ pub fn commands() -> Vec<Command> {
         option("--for", "Length of the maintenance, such as 30m, 2h or 1d [default: until --end]"),
         flag("--end", "Put the host back into service").conflicts_with_all(["reason", "for"]),
     ];
+    let locks = [
+        name().required(false).required_unless_present("execution"),
+        option("--execution", "Release all hosts of this execution, including plain addresses").conflicts_with("name"),
+    ];
     let fingerprint = argument("fingerprint", "Fingerprint of the host's key, which starts with SHA256:");
     vec![
         Command::new(
@@ -52,6 +57,12 @@ pub fn commands() -> Vec<Command> {
         ),
         Command::new("trust", "Replace the trusted key of a host", [name(), fingerprint], trust),
         Command::new("maintenance", "Take a host out of service, or put it back", period, maintenance),
+        Command::new(
+            "release",
+            "Release a host on which the work of an ended run may still be running",
+            locks,
+            release,
+        ),
         sync::command(),
         Command::new("delete", "Delete a host", [name()], delete),
     ]
@@ -113,6 +124,19 @@ async fn maintenance(context: &Context) -> Result<()> {
         None => format!("Host {} is in service.", host.name),
     };
     print_line(&context.style.format.data(&serde_json::json!(host)).unwrap_or(text));
+    Ok(())
+}
+
+async fn release(context: &Context) -> Result<()> {
+    let subject = if let Some(id) = context.matches.text("execution") {
+        context.client.send(ReleaseExecutionLocks { id: id.clone() }).await?;
+        format!("the hosts of execution {id}")
+    } else {
+        let name = name(context)?;
+        context.client.send(ReleaseHostLock { name: name.clone() }).await?;
+        format!("host {name}")
+    };
+    print_line(&format!("Released {subject}. Waiting work can start, and nothing was stopped."));
     Ok(())
 }
 

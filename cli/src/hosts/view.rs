@@ -62,7 +62,11 @@ pub async fn get(context: &Context) -> Result<()> {
     };
     let trusted = Vec::from_iter(host.host_keys.iter().map(|key| key.fingerprint.as_str())).join("\n");
     let rejected = host.rejected_key.as_ref().map(|key| key.fingerprint.clone());
+    if details.lock.as_ref().is_some_and(|lock| lock.is_kept) && host.maintenance.is_none() {
+        shown["state"] = "locked, because work may still be running".into();
+    }
     for (name, text) in [
+        ("lock", details.lock.as_ref().map(|lock| lock.message.clone())),
         ("access", Some(access)),
         ("host_keys", Some(trusted)),
         ("rejected_key", rejected),

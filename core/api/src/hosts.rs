@@ -2,6 +2,7 @@
 
 pub use model::host::login_test::{CheckState, LoginTest};
 pub use model::host::{Host, HostSettings};
+use model::{Id, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_with::skip_serializing_none;
@@ -18,6 +19,7 @@ endpoints! {
     TrustHostKey { name }: Api POST "/hosts/{name}/trust", body: TrustedKey => Host;
     StartMaintenance { name }: Api PUT "/hosts/{name}/maintenance", body: NewMaintenance => Host;
     EndMaintenance { name }: Api DELETE "/hosts/{name}/maintenance" => Host;
+    ReleaseHostLock { name }: Api DELETE "/hosts/{name}/lock" => Empty, status: NO_CONTENT;
     ListHostChoices: Api GET "/host_choices", query: HostChoicesQuery => Vec<HostChoice>;
 }
 
@@ -37,6 +39,21 @@ pub struct HostDetails {
     pub can_maintain: bool,
     /// The caller may test its login.
     pub can_test: bool,
+    /// Null unless a run with the policy `action.concurrency.host` has locked the host.
+    pub lock: Option<HostLock>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct HostLock {
+    /// The execution that uses the host, or whose work may still run there. Null if the caller may not view it.
+    pub execution: Option<Id>,
+    pub since: Timestamp,
+    /// The reason, for people.
+    pub message: String,
+    /// Work that has ended may still run on the host. The lock stays until Squall sees its end, or a person releases it.
+    pub is_kept: bool,
+    /// The caller may release it now.
+    pub can_release: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -54,6 +54,7 @@ pub use execution::permit::{GrantedPermit, Permit};
 pub use execution::result_value::ResultValue;
 pub use execution::snapshot::ResourceSnapshot;
 pub use execution::status::Status;
+pub use execution::unconfirmed_work::UnconfirmedWork;
 pub use execution::{
     Claim, Execution, ExternalWork, OutputChunk, OutputType, RunnerInfo, StatusChange, TriggeredBy, WorkflowRevisions,
 };
@@ -123,7 +124,7 @@ collections! {
     WebhookRejections, Route, route::incident::Incident,
     Execution, OutputChunk, Permit, execution::idempotency::IdempotencyRecord, ResourceSnapshot, trigger::timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, OutboxMessage, SecondFactorUse, BulkOperation,
-    execution::wait::KeptSignal, FileLink, StoredFile,
+    execution::wait::KeptSignal, FileLink, StoredFile, UnconfirmedWork,
     RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool, RbacSwitch, RedundancyRecord,
     cluster::node_warning::ReportedWarning,
 }

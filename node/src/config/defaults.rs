@@ -37,6 +37,7 @@ fn domain_defaults() -> Figment {
         .merge(Serialized::default("system.validate_output_schema", settings.validate_output_schema))
         .merge(Serialized::default("keyvalue.max_user_size", settings.max_user_datastore_size))
         .merge(Serialized::default("runners.pools", settings.pools))
+        .merge(Serialized::default("runners.confirmation_timeout", ConfigDuration(settings.confirmation_timeout)))
         .merge(Serialized::default("runners.pool_timeout", ConfigDuration(settings.pool_timeout)))
         .merge(Serialized::default("runners.stream_output", settings.stream_output))
         .merge(Serialized::default("runners.max_result_size", settings.max_result_size))

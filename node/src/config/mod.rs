@@ -284,6 +284,8 @@ pub struct Runners {
     pub pools: std::collections::BTreeSet<model::PoolName>,
     /// An execution fails when it has waited this long while its pool had no runner. Doesn't apply to the default pool.
     pub pool_timeout: ConfigDuration,
+    /// Time for a host to confirm that a command has ended, before the run goes on without that host.
+    pub confirmation_timeout: ConfigDuration,
     /// Interpreter for packs without a virtualenv; the first `python3` that works by default.
     pub python: Option<PathBuf>,
     /// User that runs Python actions on a node that runs as root; by default `system.user`, if this host has it.

@@ -20,6 +20,7 @@ use crate::stop::StopReceiver;
 /// The environment variable that has a job's mark in all of its processes.
 pub const MARK_VARIABLE: &str = "SQUALL_PLAYBOOK_TASK";
 const STOP_TIMEOUT: Duration = Duration::from_secs(90);
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(30);
 /// Ansible spreads this many further logins over half a minute.
 const MAX_RECONNECTS: u32 = 5;
 const MAX_JOBS: usize = 10_000;
@@ -96,6 +97,11 @@ pub async fn stop(run: &Attempt<'_>, ansible: &Ansible, jobs: BTreeSet<Job>) -> 
 pub async fn outlast(run: &Attempt<'_>, ansible: &Ansible, jobs: BTreeSet<Job>, time: Duration) -> BTreeSet<String> {
     let watched = sweep_jobs(run, ansible, &jobs, Purpose::Watch(time)).await;
     if watched.is_interrupted { stop(run, ansible, jobs).await } else { watched.unconfirmed }
+}
+
+/// Returns the hosts on which jobs aren't confirmed to have ended. Signals nothing.
+pub async fn find_unconfirmed(run: &Attempt<'_>, ansible: &Ansible, jobs: &BTreeSet<Job>) -> BTreeSet<String> {
+    sweep_jobs(run, ansible, jobs, Purpose::Watch(CONFIRM_TIMEOUT)).await.unconfirmed
 }
 
 struct SweepOutcome {

@@ -74,6 +74,16 @@ impl Runner for Playbook {
         Ok(outcome)
     }
 
+    async fn confirm_end(&self, run: &mut Attempt<'_>, hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {
+        let Some(work) = &run.execution.remote_work else { return Ok(()) };
+        let mut jobs = BTreeSet::<Job>::deserialize(&work.details)?;
+        jobs.retain(|job| hosts.contains(&job.host));
+        let ansible = Ansible::prepare(run, &Parameters::read(run)?).await?;
+        let ended = &jobs::hosts(&jobs) - &jobs::find_unconfirmed(run, &ansible, &jobs).await;
+        hosts.retain(|host| !ended.contains(host));
+        Ok(())
+    }
+
     async fn stop_lost_attempt(&self, run: &mut Attempt<'_>, hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {
         let Some(work) = &run.execution.remote_work else { return Ok(()) };
         let jobs = BTreeSet::<Job>::deserialize(&work.details)?;

@@ -89,6 +89,10 @@ impl Runner for RemoteShell {
         Ok(outcome)
     }
 
+    async fn confirm_end(&self, run: &mut Attempt<'_>, hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {
+        leftovers::confirm_end(self, run, hosts).await
+    }
+
     async fn stop_lost_attempt(&self, run: &mut Attempt<'_>, hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {
         let (command, script) = self.command(run).await?;
         if !command.is_raw {

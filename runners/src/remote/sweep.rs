@@ -101,6 +101,11 @@ impl Sweep<'_> {
         false
     }
 
+    /// Returns `true` if the host confirms that no process is left. Signals none, and doesn't wait.
+    pub async fn has_ended(&self, connection: &Connection) -> bool {
+        timeout(SWEEP_TIMEOUT, Box::pin(self.run_on(connection, Purpose::Watch(Duration::ZERO)))).await == Ok(Some(0))
+    }
+
     async fn reconnect(&self) -> Connection {
         let mut delay = MIN_RECONNECT_BACKOFF;
         loop {

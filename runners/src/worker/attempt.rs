@@ -25,7 +25,7 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use super::claims::{claim, claim_and_finish, claim_offer};
 use super::external_secrets::{PrefetchOutcome, prefetch, redact};
-use super::{Shared, lost_attempt};
+use super::{Shared, later_check, lost_attempt};
 use crate::attempt_files::{self, AttemptFiles};
 use crate::live_output::LiveOutput;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
@@ -90,6 +90,14 @@ pub async fn serve(shared: Arc<Shared>, delivery: Delivery, slot: Option<OwnedSe
     if matches!(&known, Ok(Some(known)) if is_for_another_node(shared, known)) {
         drop(registration);
         return pass_on(shared, delivery).await;
+    }
+    if let Ok(Some(known)) = &known
+        && known.status.is_completed()
+        && known.remote_work.is_some()
+    {
+        delivery.ack();
+        drop((registration, slot));
+        return Box::pin(later_check::run(shared, known)).await;
     }
     let is_poll = matches!(&known, Ok(Some(known)) if executions::is_external(known));
     let poll = is_poll.then(|| shared.polls.try_acquire());
@@ -296,7 +304,7 @@ fn explain_shutdown(result: &mut Json, node: &str) {
     }
 }
 
-async fn attempt(
+pub(super) async fn attempt(
     shared: &Shared,
     claimed: &Arc<Versioned<Execution>>,
     external: &AttemptSecrets,
@@ -356,6 +364,9 @@ async fn attempt(
     };
     let hosts = executions::record::hosts::in_parameters(&plan, &secrets.lock(), |name| run.parameters.get(name));
     run.record_hosts(hosts).await;
+    if claimed.status.is_completed() {
+        return Box::pin(later_check::ask_hosts(&**runner, &mut run)).await;
+    }
     record_start(started);
     let ended = match &claimed.external {
         None => runner.run(&mut run).await,

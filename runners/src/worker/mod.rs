@@ -3,6 +3,7 @@
 mod attempt;
 mod claims;
 mod external_secrets;
+mod later_check;
 mod lost_attempt;
 mod memory;
 mod running;

@@ -58,7 +58,7 @@ struct Expired {
     /// `None` if the execution can't be read. Its keys say that it has completed long enough ago.
     started: Option<Timestamp>,
     blob: Option<Id>,
-    /// It is a child of an execution that stays.
+    /// It keeps hosts locked, or is a child of an execution that stays.
     is_needed: bool,
     /// Its workflow can't be removed now.
     is_stuck: bool,
@@ -143,7 +143,9 @@ impl Collector {
                 let started = execution.as_ref().map(|execution| execution.start_timestamp);
                 let blob =
                     execution.as_ref().and_then(|execution| execution.result.as_ref()).and_then(ResultValue::blob);
-                let is_needed = execution.as_ref().and_then(|task| task.parent).is_some_and(|id| parents.contains(&id));
+                let is_needed = execution.as_ref().is_some_and(|execution| {
+                    !execution.permits.is_empty() || execution.parent.is_some_and(|id| parents.contains(&id))
+                });
                 let workflow = execution.filter(|execution| execution.action_is_workflow && !is_needed);
                 expired.push(Expired { id: document.id, started, blob, is_needed, is_stuck: workflow.is_some() });
                 if let Some(workflow) = workflow.filter(|workflow| stuck.is_tried(workflow.id)) {

@@ -21,6 +21,7 @@
 //! | completed, with the `postrun` mark | it should be gone by now | queued for the post-run role again |
 //! | trigger instance | `check_at` has passed | queued for the rules engine again |
 //! | permit | its execution is completed or gone | deleted, and released at the coordinator |
+//! | permit of a host, kept by a completed execution | none of its tasks runs, and no command is unconfirmed | the same; until then, runners ask the hosts |
 //!
 //! Workflows and permits are handled beside the sweep: their state may be unavailable, and that must not delay anything
 //! else.

@@ -1,10 +1,11 @@
 //! Permits whose executions are completed or gone, and permits that the coordinator has lost.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use domain::Services;
 use domain::executions::record::unfinished;
-use domain::executions::wait::permits::reconcile_all;
+use domain::executions::wait::permits::{host_locks, kept_locks, reconcile_all, unconfirmed};
 use model::{Permit, Versioned};
 use store::{Batch, Fence, Query, StoreExt};
 use tokio::time::Instant;
@@ -21,11 +22,12 @@ const INTERVAL: Duration = Duration::from_secs(5);
 /// Checks the permits until `stop`:
 ///
 /// * A permit in the store whose execution is completed or gone is deleted and released.
+/// * That of a host may have been kept. It is released once nothing can still run there, and runners are asked to look.
 /// * When the coordinator has lost its state, it is told who has permits. The schedulers request again for the
 ///   executions that wait, and correct the keys for which they do. For the others, the store would reject a slot that is
 ///   taken, but not a free one while higher slots are still taken, as after a threshold was lowered.
 ///
-/// Apart from the commits that complete executions, only this deletes permits. It does so under the fence of the duty
+/// Apart from the commits of their executions, only this deletes permits. It does so under the fence of the duty
 /// and one after the other, so a slot that was granted again is never mistaken for the one left behind.
 pub(super) async fn run(services: &Services, settings: &RecoverySettings, fence: Fence, stop: &CancellationToken) {
     let (mut next, mut repaired_losses) = (Instant::now(), None);
@@ -53,13 +55,25 @@ pub(super) async fn run(services: &Services, settings: &RecoverySettings, fence:
 
 async fn delete_orphaned_permits(services: &Services, settings: &RecoverySettings, fence: &Fence) -> Result<()> {
     let (store, query) = (&services.store, Query::all().limit(settings.page));
-    let mut after = None;
+    let (mut after, mut reviewed, mut has_locks) = (None, HashSet::new(), false);
     while let Some(permits) = store.next_page::<Permit>(query.clone(), &mut after).await? {
         let holders: Vec<_> = permits.iter().map(|permit| permit.execution).collect();
         let open = unfinished::needing_permits(services, &holders).await?;
+        has_locks |= permits.iter().any(|permit| host_locks::is_host_key(&permit.key));
         for permit in permits.iter().filter(|permit| !open.contains(&permit.execution)) {
-            delete_orphaned_permit(services, fence, permit).await?;
+            if reviewed.contains(&permit.execution) {
+                continue;
+            }
+            if let Some(holder) = kept_locks::completed_holder(services, permit).await? {
+                reviewed.insert(holder.id);
+                Box::pin(kept_locks::review(services, holder)).await?;
+            } else {
+                delete_orphaned_permit(services, fence, permit).await?;
+            }
         }
+    }
+    if has_locks {
+        Box::pin(unconfirmed::enqueue_due_checks(services)).await?;
     }
     Ok(())
 }

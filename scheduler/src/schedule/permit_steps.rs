@@ -7,7 +7,8 @@ use std::time::Duration;
 use coordinator::CoordinatorError;
 use domain::executions::record::results::StoredResult;
 use domain::executions::wait::permits::{
-    AdmitOutcome, Limit, PermitError, ReconcileReport, admit, mark_waiting, needs_permits, reconcile,
+    AdmitOutcome, Limit, PermitError, ReconcileReport, admit, break_deadlock, host_locks, mark_waiting, needs_permits,
+    reconcile,
 };
 use domain::executions::{enqueue_for_run, update};
 use domain::{DomainError, Services};
@@ -74,7 +75,14 @@ async fn try_acquire(
     let mut acquired = turn.take(request.acquire(coordinator)).await?;
     for attempt in 1..=MAX_ATTEMPTS {
         match acquired {
-            Acquired::Queued => return Ok(wait(services, request, known).await?),
+            Acquired::Queued => {
+                let waiting = wait(services, request, known).await?;
+                let is_for_host = request.next_limit().is_some_and(|limit| host_locks::is_host_key(&limit.key));
+                if let Some(waiting) = waiting.as_ref().filter(|_| is_for_host) {
+                    in_time(Box::pin(break_deadlock(services, waiting))).await?;
+                }
+                return Ok(waiting);
+            }
             // The release of a holder may have been lost. No check finds that, because nobody waits for this key.
             Acquired::Rejected(index) if attempt == 1 => {
                 let Limit { key, threshold, .. } = request.limits[index].clone();

@@ -16,7 +16,9 @@ async fn fleet() -> Result<Option<(Bed, [Sshd; 2], Value)>> {
     let start = || Sshd::with("127.0.0.1", "", Some(&format!("{USER} ALL=(ALL) ALL")));
     let (Some(first), Some(second)) = (start(), start()) else { return Ok(None) };
     second.authorize(&first.at("key.pub"));
-    let bed = Bed::with_settings(&[("SQUALL_SSH__KNOWN_HOSTS", &path(&first.at("known_hosts")))]).await?;
+    let known_hosts = path(&first.at("known_hosts"));
+    let settings = [("SQUALL_SSH__KNOWN_HOSTS", known_hosts.as_str()), ("SQUALL_RUNNERS__CONFIRMATION_TIMEOUT", "1s")];
+    let bed = Bed::with_settings(&settings).await?;
     let hosts = format!("{},{}", address(&first), address(&second));
     let login = json!({"hosts": hosts, "username": USER, "private_key": first.key(), "sudo_password": PASSWORD});
     Ok(Some((bed, [first, second], login)))

@@ -1105,6 +1105,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/executions/{id}/locks": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Release the hosts on which an execution's work may still run.
+         * @description Needs: The permission `execution_stop`.
+         */
+        delete: operations["delete_executions_id_locks"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/executions/{id}/output": {
         parameters: {
             query?: never;
@@ -1388,6 +1408,26 @@ export interface paths {
          * @description Needs: An administrator's login.
          */
         delete: operations["delete_hosts_name"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/hosts/{name}/lock": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Release a host on which ended work may still run.
+         * @description Needs: The permission `host_maintain`.
+         */
+        delete: operations["delete_hosts_name_lock"];
         options?: never;
         head?: never;
         patch?: never;
@@ -5341,6 +5381,8 @@ export interface components {
             stderr: string;
             /** @description The first 1,000 failed hosts of all tasks and items. The first 20 have their causes. */
             hosts: components["schemas"]["FailedHost"][];
+            /** @description Set if a task of `on_failure` or `finally` has failed, also in a nested workflow. */
+            has_failed_cleanup?: boolean;
         };
         /** @enum {string} */
         FileChangeKind: "added" | "changed" | "removed";
@@ -5480,12 +5522,25 @@ export interface components {
             can_maintain: boolean;
             /** @description The caller may test its login. */
             can_test: boolean;
+            /** @description Null unless a run with the policy `action.concurrency.host` has locked the host. */
+            lock: components["schemas"]["HostLock"] | null;
         };
         HostKey: {
             /** @description As `ssh-keygen -l` prints it: `SHA256:…`. */
             fingerprint: string;
             /** @description Such as `ssh-ed25519`. Unknown until the host has presented the key. */
             algorithm?: string | null;
+        };
+        HostLock: {
+            /** @description The execution that uses the host, or whose work may still run there. Null if the caller may not view it. */
+            execution: string | null;
+            since: string;
+            /** @description The reason, for people. */
+            message: string;
+            /** @description Work that has ended may still run on the host. The lock stays until Squall sees its end, or a person releases it. */
+            is_kept: boolean;
+            /** @description The caller may release it now. */
+            can_release: boolean;
         };
         IndexCounts: {
             /** Format: uint */
@@ -8097,6 +8152,7 @@ export type HostAccessKind = components['schemas']['HostAccessKind'];
 export type HostChoice = components['schemas']['HostChoice'];
 export type HostDetails = components['schemas']['HostDetails'];
 export type HostKey = components['schemas']['HostKey'];
+export type HostLock = components['schemas']['HostLock'];
 export type IndexCounts = components['schemas']['IndexCounts'];
 export type IndexErrorKind = components['schemas']['IndexErrorKind'];
 export type IndexStatus = components['schemas']['IndexStatus'];
@@ -11179,6 +11235,26 @@ export interface operations {
             };
         };
     };
+    delete_executions_id_locks: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Release the hosts on which an execution's work may still run. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     get_executions_id_output: {
         parameters: {
             query?: {
@@ -11692,6 +11768,26 @@ export interface operations {
         requestBody?: never;
         responses: {
             /** @description Delete a host. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    delete_hosts_name_lock: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Release a host on which ended work may still run. */
             204: {
                 headers: {
                     [name: string]: unknown;

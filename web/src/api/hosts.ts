@@ -37,6 +37,10 @@ export function endMaintenance(name: string): Promise<api.Host> {
   return request("DELETE /api/v1/hosts/{name}/maintenance", { path: { name } });
 }
 
+export async function releaseHostLock(name: string): Promise<void> {
+  await request("DELETE /api/v1/hosts/{name}/lock", { path: { name } });
+}
+
 /** Returns the groups and hosts that the user's runs of an action may use. */
 export async function listHostChoices(
   action: string | undefined,

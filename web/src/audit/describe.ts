@@ -13,6 +13,8 @@ const WORDS: Record<string, string> = {
   "POST /cluster/transfer": "transferred cluster leadership",
   "POST /executions": "ran",
   "POST /executions/bulk": "started bulk operation",
+  "DELETE /executions/{id}/locks": "released the hosts of",
+  "DELETE /hosts/{name}/lock": "released the lock of host",
   "POST /executions/{id}/override_window": "released",
   "POST /executions/{id}/re_run": "re-ran",
   "POST /packs/install": "installed packs",

@@ -11,6 +11,7 @@ import { useBackKey } from "../ui/useBackKey.ts";
 import { loginOf } from "./describe.ts";
 import { HostForm } from "./HostForm.tsx";
 import { HostRuns } from "./HostRuns.tsx";
+import { LockNotice } from "./Lock.tsx";
 import { LoginChecks } from "./LoginChecks.tsx";
 import { MaintenanceDialog, MaintenanceNotice } from "./Maintenance.tsx";
 import { hostQuery, useHostChange } from "./queries.ts";
@@ -73,6 +74,7 @@ function Details({ host }: { host: HostDetails }): ReactNode {
         )}
       </div>
       <MaintenanceNotice host={host} />
+      <LockNotice host={host} />
       {rejected && (
         <RejectedKey key={rejected} host={host} fingerprint={rejected} onTrusted={() => testing.mutate()} />
       )}

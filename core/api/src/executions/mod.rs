@@ -27,7 +27,7 @@ pub use self::views::*;
 pub use self::wait::*;
 use crate::endpoint::endpoints;
 use crate::list::SecretsQuery;
-use crate::{Raw, Text};
+use crate::{Empty, Raw, Text};
 
 endpoints! {
     ListExecutions: Api GET "/executions", query: ExecutionListQuery => Vec<ExecutionEntry>;
@@ -40,6 +40,7 @@ endpoints! {
     PreviewRerun { id }: Api POST "/executions/{id}/re_run/preview", body: RerunOptions => RerunPreview;
     OverrideExecutionWindow { id }: Api POST "/executions/{id}/override_window", body: WindowOverrideRequest
         => Execution;
+    ReleaseExecutionLocks { id }: Api DELETE "/executions/{id}/locks" => Empty, status: NO_CONTENT;
 
     GetExecutionAttribute { id, attribute }: Api GET "/executions/{id}/attribute/{attribute}", query: SecretsQuery
         => Value;

@@ -25,6 +25,7 @@ pub mod status;
 mod task_path;
 pub mod trace;
 mod transition;
+pub mod unconfirmed_work;
 mod untrusted;
 pub mod wait;
 
@@ -146,7 +147,8 @@ pub struct Execution {
     /// `true` until the work after completion (notifications, action trigger, retry policy) is done.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub postrun_pending: bool,
-    /// Permits of concurrency policies that the execution holds. Its [`crate::Permit`]s are deleted when it completes.
+    /// Permits of concurrency policies that the execution holds. Its [`crate::Permit`]s are deleted when it completes,
+    /// except those of hosts on which its work may still run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub permits: Vec<GrantedPermit>,
     /// Keys of the concurrency policies whose permits a delayed execution waits for.

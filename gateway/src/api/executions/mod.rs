@@ -63,6 +63,7 @@ pub fn routes() -> Vec<Route> {
         endpoints::PreviewRerun,
         endpoints::GetExecutionFailure,
         endpoints::OverrideExecutionWindow,
+        endpoints::ReleaseExecutionLocks,
     ]
 }
 

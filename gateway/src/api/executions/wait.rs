@@ -8,13 +8,15 @@ use auth::Permission;
 use domain::executions::control::pause;
 use domain::executions::pools;
 use domain::executions::record::unfinished;
-use domain::executions::wait::permits::host_locks;
+use domain::executions::wait::permits::kept_locks::{self, KeptLock};
+use domain::executions::wait::permits::{host_locks, withheld_hosts};
 use model::execution::Blocker;
 use model::{Execution, ExecutionContext, Permit, Policy, Resource, Status, Timestamp};
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::find;
 use super::outage::Outage;
+use crate::api::hosts::locks::describe_kept;
 use crate::http::pages::summaries;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, query};
 
@@ -85,7 +87,8 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         let window = if let Some(Blocker::Window(wait)) = execution.blocker(now) { Some(wait) } else { None };
         let closed = window.map(|wait| format!("The window of policy {} opens on {}.", wait.policy, wait.local_time));
         let keys = if window.is_some() { &[] } else { execution.waits_for.as_slice() };
-        for key in &blocking_keys(ctx, keys).await? {
+        let keys = blocking_keys(ctx, keys).await?;
+        for key in &keys {
             let mut policy = match known.entry(key.clone()) {
                 Entry::Occupied(known) => known.get().clone(),
                 Entry::Vacant(place) => place.insert(policy(ctx, key).await?).clone(),
@@ -96,8 +99,9 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
             policy.ahead = waiters.iter().filter(is_ahead).count() as u64;
             policies.push(policy);
         }
-        let closed = closed.or_else(|| policies.iter().find_map(describe_lock));
-        let mut reason = reason(execution, now);
+        let kept = wait_for_ended_work(ctx, execution, &keys).await?;
+        let mut reason = if kept.is_some() { Some(WaitReason::Policy) } else { reason(execution, now) };
+        let closed = closed.or(kept).or_else(|| policies.iter().find_map(describe_lock));
         let inquiry = pause::find_awaited(ctx.services(), execution).await?;
         let inquiry = inquiry.or(execution.awaited_approvals.first().copied().filter(|_| is_active(execution)));
         if inquiry.is_some() && execution.pause.is_none() {
@@ -159,6 +163,33 @@ fn describe_lock(wait: &PolicyWait) -> Option<String> {
     })
 }
 
+/// Explains the wait for a host on which work that has ended may still run. `keys` are those that block the execution.
+async fn wait_for_ended_work(ctx: &RequestContext, execution: &Execution, keys: &[String]) -> Result<Option<String>> {
+    let services = ctx.services();
+    match execution.blocker(services.now()) {
+        Some(Blocker::Permits) => {
+            for key in keys.iter().filter(|key| host_locks::is_host_key(key)) {
+                if let Some((_, Some(kept))) = kept_locks::explain(services, key).await? {
+                    let (_, reason) = describe_kept(ctx, key, kept).await?;
+                    return Ok(Some(format!("Waiting for {}. {reason}", host_locks::describe(key))));
+                }
+            }
+        }
+        None if execution.status == Status::Delayed && execution.parent.is_some() => {
+            // Its hosts are among the parts that were dropped.
+            if let Some(task) = Box::pin(services.store.read::<Execution>(execution.id)).await?.map(Box::new)
+                && let Some(host) = withheld_hosts::awaited(services, &task).await?
+            {
+                let (_, reason) = describe_kept(ctx, &host.key, KeptLock::Unconfirmed(host.execution)).await?;
+                let limit = model::ConfigDuration(services.settings.confirmation_timeout);
+                return Ok(Some(format!("Waiting up to {limit} for {}. {reason}", host_locks::describe(&host.key))));
+            }
+        }
+        _ => {}
+    }
+    Ok(None)
+}
+
 /// Names the window or host for which one of a workflow's own tasks waits.
 async fn wait_of_task(ctx: &RequestContext, workflow: &Execution, now: Timestamp) -> Result<Option<String>> {
     let delayed = Find::eq("parent", workflow.id).and(Condition::Eq("status", Status::Delayed.into())).limit(MAX_TASKS);
@@ -169,7 +200,11 @@ async fn wait_of_task(ctx: &RequestContext, workflow: &Execution, now: Timestamp
                 wait.policy, wait.local_time
             )));
         }
-        if let Some(key) = blocking_keys(ctx, &task.waits_for).await?.iter().find(|key| host_locks::is_host_key(key)) {
+        let keys = blocking_keys(ctx, &task.waits_for).await?;
+        if let Some(message) = wait_for_ended_work(ctx, &task, &keys).await? {
+            return Ok(Some(message));
+        }
+        if let Some(key) = keys.iter().find(|key| host_locks::is_host_key(key)) {
             return Ok(describe_lock(&policy(ctx, key).await?));
         }
     }

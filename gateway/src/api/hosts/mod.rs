@@ -1,13 +1,14 @@
 //! Registered hosts. Only administrators change them, because a host's groups and address decide who reaches which machine.
 
 mod choices;
+pub(crate) mod locks;
 mod login_test;
 mod maintenance;
 
 use api::Empty;
 use api::hosts::{
     DeleteHost, EndMaintenance, GetHost, Host, HostAccess, HostAccessKind, HostDetails, ListHostChoices, ListHosts,
-    SetHost, StartMaintenance, TestHost, TrustHostKey,
+    ReleaseHostLock, SetHost, StartMaintenance, TestHost, TrustHostKey,
 };
 use auth::{Permission, Target};
 use domain::hosts::{self, trust};
@@ -31,6 +32,7 @@ pub fn routes() -> Vec<Route> {
         TrustHostKey,
         StartMaintenance,
         EndMaintenance,
+        ReleaseHostLock,
         ListHostChoices
     ]
 }
@@ -95,6 +97,7 @@ impl Handler for GetHost {
             can_maintain: can(&ctx, Permission::HostMaintain, &host)
                 && maintenance::protected(&ctx, &host).await?.is_none(),
             can_test: can_test(&ctx, &host),
+            lock: locks::lock(&ctx, &host).await?,
             host: show(&ctx, host.doc.clone()),
         };
         Response::versioned(&details, &host)

@@ -59,6 +59,8 @@ pub struct Settings {
     pub pools: BTreeSet<PoolName>,
     /// Time that an execution waits while its pool has no runner (`runners.pool_timeout`).
     pub pool_timeout: std::time::Duration,
+    /// Time for a host to confirm that a command has ended (`runners.confirmation_timeout`).
+    pub confirmation_timeout: std::time::Duration,
     /// `rbac.filter_executions`.
     pub filter_executions: bool,
     /// Maximum number of bytes that one user may keep in the datastore's user scope (`keyvalue.max_user_size`).
@@ -93,6 +95,7 @@ impl Default for Settings {
             databases_can_diverge: true,
             pools: BTreeSet::from([PoolName::default()]),
             pool_timeout: std::time::Duration::from_secs(3_600),
+            confirmation_timeout: std::time::Duration::from_secs(120),
             filter_executions: false,
             max_user_datastore_size: 64 * 1024 * 1024,
         }

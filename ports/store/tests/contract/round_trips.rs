@@ -90,6 +90,9 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         name if name == model::DroppedAction::COLLECTION.name => json!({"action": fields}),
         name if name == model::Pool::COLLECTION.name => json!({"name": format!("p{number}"), "unserved_since": time}),
         name if name == model::Permit::COLLECTION.name => json!({"token": u64::MAX}),
+        name if name == model::UnconfirmedWork::COLLECTION.name => {
+            json!({"hosts": {}, "locks": [fields["key"]], "check_at": time})
+        }
         name if name == model::SecondFactorUse::COLLECTION.name => json!({"failures": 1}),
         name if name == model::Role::COLLECTION.name => json!({"system": false}),
         name if name == model::RecoveryAttempt::COLLECTION.name => {

@@ -32,7 +32,7 @@ impl SshClient {
     ) -> Result<Connection, LoginCheck> {
         let route = route.map_err(|NoRoute { cause, .. }| match cause {
             RouteError::JumpHost { .. } | RouteError::Loop => LoginStep::JumpHost.failed(cause, JUMP_HOST_ADVICE),
-            RouteError::Credential(_) => LoginStep::Login.failed(cause, login_advice(host)),
+            RouteError::Credential(_) | RouteError::Withheld(_) => LoginStep::Login.failed(cause, login_advice(host)),
             RouteError::Config(_) | RouteError::InvalidBastion(_) => {
                 LoginStep::Name.failed(cause, "Correct the node's ssh configuration.")
             }

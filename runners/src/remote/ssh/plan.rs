@@ -71,6 +71,8 @@ pub enum RouteError {
     InvalidBastion(#[from] InvalidHost),
     #[error(transparent)]
     Credential(#[from] Arc<CredentialError>),
+    #[error("{0}")]
+    Withheld(String),
     #[error("Its jump hosts form a loop, or are more than {MAX_HOPS}")]
     Loop,
     #[error("Jump host {hop}: {cause}")]
@@ -110,6 +112,7 @@ pub async fn destinations(
     team: Option<&str>,
     execution: &str,
 ) -> Result<Vec<Destination>, AttemptError> {
+    let withheld = &registered.withheld;
     let (targets, registered): (Vec<_>, Vec<_>) =
         registered.targets(text(parameters, "hosts").unwrap_or_default())?.into_iter().unzip();
     require_distinct(&targets)?;
@@ -136,9 +139,9 @@ pub async fn destinations(
     let keys = result_keys(&targets, &ports.collect::<Vec<_>>());
     let mut seen = HashSet::new();
     let distinct = keys.into_iter().zip(targets.into_iter().zip(routes)).filter(|(key, _)| seen.insert(key.clone()));
-    let destinations = distinct.map(|(key, (target, route))| Destination {
-        key,
-        route: route.map_err(|cause| NoRoute { host: target.host, cause }),
+    let destinations = distinct.map(|(key, (target, route))| {
+        let refusal = withheld.iter().find(|host| host.is_named(&key)).map(|host| RouteError::Withheld(host.refusal()));
+        Destination { key, route: refusal.map_or(route, Err).map_err(|cause| NoRoute { host: target.host, cause }) }
     });
     Ok(destinations.collect())
 }

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use domain::executions::admit::hosts::{PermittedHosts, require_no_other_login};
+use domain::executions::wait::permits::withheld_hosts::WithheldHost;
 use domain::hosts::{ssh_keys, trust};
 use domain::{DomainError, Services};
 use model::host::HostKey;
@@ -25,6 +26,8 @@ type Destination<'a> = (Target, Option<&'a Arc<RegisteredHost>>);
 #[derive(Default)]
 pub struct RegisteredHosts {
     by_name: HashMap<String, Arc<RegisteredHost>>,
+    /// The hosts, registered or not, that get no route.
+    pub(super) withheld: Vec<WithheldHost>,
 }
 
 pub struct RegisteredHost {
@@ -62,7 +65,7 @@ impl RegisteredHosts {
                 Arc::new(RegisteredHost { services: services.clone(), host, key, is_redirected }),
             );
         }
-        Ok(Self { by_name: all })
+        Ok(Self { by_name: all, withheld: hosts.withheld().to_vec() })
     }
 
     fn get(&self, item: HostItem<'_>) -> Option<&Arc<RegisteredHost>> {

@@ -2,6 +2,7 @@
 
 mod access;
 mod keys;
+mod locks;
 mod openssh_10;
 mod origins;
 mod sources;

@@ -2,7 +2,7 @@
 //!
 //! | need | of | until |
 //! |---|---|---|
-//! | [permits](needing_permits) | an execution | it completes |
+//! | [permits](needing_permits) | an execution | it completes; those of hosts [may stay](crate::executions::wait::permits::kept_locks) |
 //! | [its rule's key](crate::executions::run::rule_keys::needing_key) | an execution | it completes, and a policy's retry has taken its place |
 //! | [its pack's files](needing_pack_files) | an action that runs code | it completes |
 //! | [its pack's revision](workflows) | a workflow | it completes |
@@ -12,10 +12,11 @@
 
 use std::collections::HashSet;
 
-use model::{Execution, Id, Key, Resource, Status, Timestamp, WorkflowLanguage};
-use store::{Condition, Order, Query, StoreError};
+use model::{Execution, Id, Key, Permit, Resource, Status, Timestamp, WorkflowLanguage};
+use store::{Condition, Order, Query, StoreError, StoreExt};
 
 use super::kinds;
+use crate::executions::wait::permits::host_locks::KEY_PREFIX;
 use crate::{Feature, Services};
 
 /// Number of ids in a condition, and of documents in a page.
@@ -80,8 +81,8 @@ pub async fn needing_permits(services: &Services, executions: &[Id]) -> Result<H
     Ok(found)
 }
 
-/// Returns the executions that had started but not ended at a time, and all workflows below them. Re-runs and renewed
-/// approvals depend on their children.
+/// Returns the executions that had started but not ended at a time or that hold hosts, and all workflows below them.
+/// Re-runs and renewed approvals depend on their children.
 pub async fn needing_tasks(services: &Services, before: Timestamp) -> Result<HashSet<Id>, StoreError> {
     let mut unvisited = Vec::new();
     for status in Status::ALL {
@@ -91,6 +92,18 @@ pub async fn needing_tasks(services: &Services, before: Timestamp) -> Result<Has
         }
         unvisited.extend(services.store.ids(Execution::COLLECTION, &old.order(Order::Asc("start_timestamp"))).await?);
     }
+    // Later checks of their hosts read the tasks.
+    let locks =
+        services.store.find_all::<Permit>(&Query::filter(Condition::Prefix("key", KEY_PREFIX.to_owned()))).await?;
+    unvisited.extend(HashSet::<Id>::from_iter(locks.iter().map(|permit| permit.execution)));
+    with_workflows_below(services, unvisited).await
+}
+
+/// Returns these executions, and the workflows at any depth below them.
+pub(crate) async fn with_workflows_below(
+    services: &Services,
+    mut unvisited: Vec<Id>,
+) -> Result<HashSet<Id>, StoreError> {
     let mut found: HashSet<Id> = unvisited.iter().copied().collect();
     while !unvisited.is_empty() {
         let parents = unvisited.drain(unvisited.len().saturating_sub(PAGE_SIZE)..).map(Key::from).collect();

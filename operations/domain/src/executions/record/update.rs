@@ -1,15 +1,17 @@
 //! Changes of stored executions: each is a compare-and-set, and is published afterwards.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bus::{Change, Event, Queue};
 use futures::future::BoxFuture;
-use model::{Execution, GrantedPermit, Id, Permit, ResultValue, Status, Timestamp, Versioned};
+use model::{Execution, GrantedPermit, Id, Permit, ResultValue, Status, Timestamp, UnconfirmedWork, Versioned};
 use serde_json::{Value, json};
 use store::{Batch, StoreError, StoreExt};
 
 use super::{large, results};
 use crate::executions::StoredExecution;
+use crate::executions::wait::permits::{kept_locks, unconfirmed};
 use crate::{DomainError, Result, Services};
 
 /// Reads an execution, applies `change`, stores it with a compare-and-set and publishes it; starts again after a
@@ -66,8 +68,24 @@ fn compare_and_set<'a>(
             if !change(&mut current.doc, services.now())? {
                 return Ok(Arc::new(current));
             }
-            match write(services, current, &held).await {
-                Ok(written) => {
+            let is_completing = current.status.is_completed() && !was.is_completed();
+            let mut work = None;
+            if is_completing && current.remote_work.is_some() {
+                work = Box::pin(unconfirmed::find_in(services, &current)).await?;
+            }
+            if is_completing {
+                let mut permits = std::mem::take(&mut current.doc.permits);
+                permits.retain(|permit| kept_locks::is_kept(services, &current, work.as_ref(), &permit.key));
+                current.doc.permits = permits;
+            }
+            match write(services, current, &held, work).await {
+                Ok(mut written) => {
+                    if is_completing && written.action_is_workflow && !written.permits.is_empty() {
+                        match Box::pin(kept_locks::review(services, written.clone())).await {
+                            Ok(reviewed) => written = reviewed,
+                            Err(error) => tracing::warn!(execution = %id, %error, "its locks are left to recovery"),
+                        }
+                    }
                     publish_write(services, &written, was, logged).await;
                     let blob = written.result.as_ref().and_then(ResultValue::blob);
                     if let Some(replaced) = former_blob.filter(|_| former_blob != blob) {
@@ -83,19 +101,21 @@ fn compare_and_set<'a>(
 }
 
 /// Stores a changed execution, which had the permits `held`. The same commit inserts and deletes the documents of its
-/// permits, so a slot never has two holders. With a completed status, the execution loses its permits, which are then
-/// released in the coordinator.
+/// permits, so a slot never has two holders, and stores its unconfirmed `work`. The permits that a completed execution has
+/// lost are then released in the coordinator.
 ///
 /// Every transition to a completed status goes through this function.
 async fn write(
     services: &Services,
     mut execution: Versioned<Execution>,
     held: &[GrantedPermit],
+    work: Option<UnconfirmedWork>,
 ) -> Result<StoredExecution, StoreError> {
     let mut released = Vec::new();
     if execution.status.is_completed() {
         released.append(&mut execution.doc.waits_for);
-        released.extend(execution.doc.permits.drain(..).map(|permit| permit.key));
+        released
+            .extend(held.iter().filter(|permit| !execution.permits.contains(permit)).map(|permit| permit.key.clone()));
     }
     let mut batch = Batch::new();
     batch.update(&execution);
@@ -106,10 +126,34 @@ async fn write(
     for permit in execution.permits.iter().filter(|permit| !held.contains(permit)) {
         batch.insert(&Permit::new(permit, execution.id, services.now()));
     }
+    if let Some(work) = &work {
+        batch.insert_or_ignore(work);
+    }
     services.store.commit(batch).await?;
     execution.rev += 1;
     services.releases.release(execution.id, released);
     Ok(Arc::new(execution))
+}
+
+/// Takes the permits of some keys from a completed execution. Clients don't see permits, so nothing is published.
+pub(crate) async fn release_permits(
+    services: &Services,
+    mut holder: StoredExecution,
+    keys: &BTreeSet<String>,
+) -> Result<StoredExecution> {
+    while holder.permits.iter().any(|permit| keys.contains(&permit.key)) {
+        let mut changed = Versioned::clone(&holder);
+        changed.doc.permits.retain(|permit| !keys.contains(&permit.key));
+        holder = match Box::pin(write(services, changed, &holder.permits, None)).await {
+            Ok(written) => written,
+            Err(error) if error.is_stale() => match services.store.read::<Execution>(holder.id).await? {
+                Some(current) => Arc::new(current),
+                None => break,
+            },
+            Err(error) => return Err(error.into()),
+        };
+    }
+    Ok(holder)
 }
 
 /// Returns `true` for a running workflow, whose execution each task reads.

@@ -39,10 +39,13 @@ pub fn lost_runner_error(node: &str) -> String {
     format!("The runner on node {node} was lost before the action ended.")
 }
 
-/// Keeps only the hosts that haven't confirmed the end of an action's attempt.
+/// Keeps only the hosts that haven't confirmed the end of an action's attempt, and the details for later checks of them.
 pub(super) fn settle(execution: &mut Execution, unconfirmed: &BTreeSet<String>) {
-    if !execution.action_is_workflow && execution.remote_work.take().is_some() && !unconfirmed.is_empty() {
-        execution.remote_work = Some(Box::new(RemoteWork { hosts: unconfirmed.clone(), ..RemoteWork::default() }));
+    if !execution.action_is_workflow
+        && let Some(work) = execution.remote_work.take().filter(|_| !unconfirmed.is_empty())
+    {
+        let (hosts, details) = (unconfirmed.clone(), work.details);
+        execution.remote_work = Some(Box::new(RemoteWork { hosts, details, ..RemoteWork::default() }));
     }
 }
 

@@ -6,7 +6,7 @@ use bus::Queue;
 use model::execution::Blocker;
 use model::{Execution, Status, Timestamp, Versioned};
 
-use super::permits::{Limit, limits_for};
+use super::permits::{Limit, limits_for, withheld_hosts};
 use crate::executions::StoredExecution;
 use crate::executions::record::update::{advance, update_known};
 use crate::{Result, Services};
@@ -39,7 +39,13 @@ pub async fn next_step(services: &Services, execution: &Execution) -> Result<Nex
         return Ok(NextStep::Nothing);
     }
     let now = services.now();
-    let start = match execution.blocker(now) {
+    let blocker = execution.blocker(now);
+    if blocker.is_none()
+        && let Some(time) = withheld_hosts::next_poll(services, execution).await?
+    {
+        return Ok(NextStep::Delay(time));
+    }
+    let start = match blocker {
         Some(Blocker::Choices) => return Ok(NextStep::ReviewChoices),
         // The end of its approvals enqueues it again.
         Some(Blocker::Approval) => return Ok(NextStep::Nothing),

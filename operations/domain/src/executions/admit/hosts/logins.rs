@@ -1,19 +1,24 @@
 //! The check that every login passes. It reads the parameters as the runner gets them, whatever admission could foresee.
 
 use expr::params::FinalParameters;
+use model::runner::Place;
 use model::{Execution, Host};
 
 use super::review::review;
 use crate::executions::basis::Basis;
 use crate::executions::basis::written_hosts::WrittenHosts;
 use crate::executions::wait::permits::host_locks;
+use crate::executions::wait::permits::withheld_hosts::{self, WithheldHost};
 use crate::hosts::{self, HostsByName};
 use crate::services::catalog::Plan;
-use crate::{Denial, Result, Services};
+use crate::{Denial, DomainError, Result, Services};
 
 /// The only registered hosts that an attempt can log in to. Runners get their logins and keys from nothing else.
 #[derive(Debug)]
-pub struct PermittedHosts(HostsByName);
+pub struct PermittedHosts {
+    hosts: HostsByName,
+    withheld: Vec<WithheldHost>,
+}
 
 impl PermittedHosts {
     /// Fails unless an attempt may use all hosts that its parameters name, none is in maintenance, and it holds their locks.
@@ -25,23 +30,29 @@ impl PermittedHosts {
     ) -> Result<Self> {
         // Only the tasks of a workflow log in.
         if plan.is_workflow() || plan.host_parameters.is_empty() {
-            return Ok(Self(HostsByName::new()));
+            return Ok(Self { hosts: HostsByName::new(), withheld: Vec::new() });
         }
         let selected = || execution.selection.iter().flat_map(|selection| &selection.hosts);
-        let mut found = if execution.external.is_some() {
-            // What an earlier attempt has started must still be stopped.
+        let mut withheld = Vec::new();
+        let mut found = if execution.external.is_some() || execution.status.is_completed() {
+            // The processes that an earlier attempt has started must still be found.
             hosts::named(services, selected().map(|(name, _)| name.as_str()).collect()).await?
         } else {
             let written = WrittenHosts::of_final(plan, parameters);
             let purpose = Basis::of(services, execution).await?.purpose;
             let reviewed = Box::pin(review(services, purpose, execution, &written)).await?;
             Box::pin(host_locks::require_held(services, execution, &written)).await?;
+            withheld = withheld_hosts::find(services, execution, Some(&written)).await?;
+            // Only the SSH runners can leave out a single host.
+            if let Some(host) = withheld.first().filter(|_| plan.action.capabilities().place != Place::Ssh) {
+                return Err(DomainError::Invalid(host.refusal()));
+            }
             reviewed.hosts
         };
         // A login that has changed since the claim applies to later work.
         let admitted = selected()
             .filter_map(|(name, host)| Some((name.clone(), Host { login: host.login.clone(), ..found.remove(name)? })));
-        Ok(Self(admitted.collect()))
+        Ok(Self { hosts: admitted.collect(), withheld })
     }
 
     /// Permits the test of a login, which changes nothing. So it needs no lock, and is also for those who maintain the host.
@@ -53,14 +64,19 @@ impl PermittedHosts {
         {
             return Err(Denial::Host { user: user.to_string(), host: host.name.clone() }.into());
         }
-        Ok(Self([(host.name.clone(), host.clone())].into()))
+        Ok(Self { hosts: [(host.name.clone(), host.clone())].into(), withheld: Vec::new() })
     }
 
     pub fn get(&self, name: &str) -> Option<&Host> {
-        self.0.get(name)
+        self.hosts.get(name)
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Host> {
-        self.0.values()
+        self.hosts.values()
+    }
+
+    /// Returns the hosts, registered or not, on which the attempt may start nothing.
+    pub fn withheld(&self) -> &[WithheldHost] {
+        &self.withheld
     }
 }

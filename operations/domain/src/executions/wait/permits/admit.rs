@@ -58,9 +58,10 @@ pub async fn admit(
     }
 }
 
-/// Fails with [`DomainError::Superseded`] if a policy was added while the execution waited for a runner. It is then
-/// scheduled again.
+/// Fails with [`DomainError::Superseded`] if a policy was added while the execution waited for a runner, or if one of its
+/// hosts is withheld. It is then scheduled again.
 pub(crate) async fn require_held(services: &Services, execution: &Execution) -> Result<()> {
+    super::withheld_hosts::require_no_wait(services, execution).await?;
     if !lacks_permit(services, execution).await? {
         return Ok(());
     }

@@ -1,23 +1,28 @@
 //! The policy `action.concurrency.host`: one permit for each host, shared by all such policies.
 //!
-//! Executions request these in one order and before any other permit, and the tasks of a workflow that holds some request
-//! none. So nothing that holds a host waits for an earlier one.
+//! Executions request these in one order and before any other permit. A task whose workflow holds the host requests a
+//! *turn* instead: a permit that only the tasks below that workflow share. So a task can wait for a host that its run
+//! doesn't hold only if it belongs to another team, and [`super::deadlocks`] watches such waits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::execution::hosts::host_key;
 use model::host::plain::PlainHost;
+use model::host::selector::Selector;
 use model::{Execution, Host, Id, Key};
 use store::{Condition, Query};
 
 use super::Limit;
+use crate::executions::StoredExecution;
 use crate::executions::basis::written_hosts::WrittenHosts;
 use crate::executions::record::large;
-use crate::{DomainError, Result, Services, hosts};
+use crate::{DomainError, Feature, Result, Services, hosts};
 
 pub const POLICY: &str = "action.concurrency.host";
 /// Start of the keys. Those of other policies begin with the policy's id.
 pub const KEY_PREFIX: &str = "host:";
+/// Precedes the id of the workflow in the key of a turn.
+const TURN_SEPARATOR: char = '@';
 /// One commit stores all permits of an execution.
 const MAX_LOCKED_HOSTS: usize = 1_000;
 
@@ -25,10 +30,29 @@ pub fn is_host_key(key: &str) -> bool {
     key.starts_with(KEY_PREFIX)
 }
 
+/// Returns the key of a registered host's lock.
+pub fn key_of(name: &str) -> String {
+    format!("{KEY_PREFIX}{name}")
+}
+
+/// Returns the key of the lock that a turn belongs to, and any other key unchanged.
+pub fn lock_of(key: &str) -> &str {
+    key.split_once(TURN_SEPARATOR).map_or(key, |(lock, _)| lock)
+}
+
+/// Returns the workflow among whose tasks a key is a turn.
+pub(super) fn workflow_of(key: &str) -> Option<Id> {
+    key.split_once(TURN_SEPARATOR)?.1.parse().ok()
+}
+
+/// Returns the name of a key's host, if that is registered.
+pub fn registered_name(key: &str) -> Option<&str> {
+    Selector::host_in(lock_of(key))
+}
+
 /// Names the host of a key for people.
 pub fn describe(key: &str) -> String {
-    model::host::selector::Selector::host_in(key)
-        .map_or("an unregistered host".to_owned(), |name| format!("host {name}"))
+    registered_name(key).map_or("an unregistered host".to_owned(), |name| format!("host {name}"))
 }
 
 /// Returns `true` if an execution's action has such a policy.
@@ -36,25 +60,56 @@ pub(crate) async fn is_locking(services: &Services, execution: &Execution) -> Re
     Ok(services.catalog.policies_of(&execution.action).await?.iter().any(|policy| policy.policy_type == POLICY))
 }
 
-/// Returns the keys of an execution's hosts; none if it doesn't lock them. Unregistered addresses may be secret, and are hashed.
-async fn keys(services: &Services, execution: &Execution, written: &WrittenHosts) -> Result<BTreeSet<String>> {
-    if !is_locking(services, execution).await? {
-        return Ok(BTreeSet::new());
+/// A host of an execution, with the keys of its locks. An address may belong to several registered hosts.
+#[derive(Debug, Clone)]
+pub(super) struct Target {
+    /// Its name in results, in lower case.
+    name: String,
+    /// `None` for a selected host.
+    port: Option<u16>,
+    pub keys: BTreeSet<String>,
+}
+
+impl Target {
+    /// Returns `true` if a result has the host under this name, which includes a port only where that is needed.
+    pub fn is_named(&self, name: &str) -> bool {
+        PlainHost::all_in(name, self.port)
+            .any(|named| named.address == self.name && self.port.is_none_or(|port| port == named.port))
     }
-    let mut plain = written.plain();
+}
+
+/// Returns the hosts of an execution, whether or not it locks them.
+pub(super) async fn targets(services: &Services, execution: &Execution, written: &WrittenHosts) -> Result<Vec<Target>> {
+    let selected = execution.selection.iter().flat_map(|selection| selection.hosts.keys());
+    let mut targets = plain_targets(services, written.plain()).await?;
+    targets.extend(selected.map(|name| Target { name: host_key(name), port: None, keys: [key_of(name)].into() }));
+    Ok(targets)
+}
+
+/// Unregistered addresses may be secret, so their keys have a hash.
+pub(super) async fn plain_targets(services: &Services, mut plain: Vec<PlainHost>) -> Result<Vec<Target>> {
     plain.sort();
     plain.dedup();
     plain.truncate(MAX_LOCKED_HOSTS + 1);
     let candidates = Box::pin(candidates(services, &plain)).await?;
-    let mut names = Vec::from_iter(execution.selection.iter().flat_map(|selection| selection.hosts.keys()).cloned());
-    for item in &plain {
-        let known = names.len();
-        names.extend(candidates.iter().filter(|host| item.is(host)).map(|host| host.name.clone()));
-        if names.len() == known {
-            names.push(format!(":{}", Id::of_content(format!("{} {}", item.address, item.port).as_bytes())));
+    let target = |item: PlainHost| {
+        let mut keys =
+            BTreeSet::from_iter(candidates.iter().filter(|host| item.is(host)).map(|host| key_of(&host.name)));
+        if keys.is_empty() {
+            let hash = Id::of_content(format!("{} {}", item.address, item.port).as_bytes());
+            keys.insert(format!("{KEY_PREFIX}:{hash}"));
         }
+        Target { name: item.label.unwrap_or(item.address), port: Some(item.port), keys }
+    };
+    Ok(plain.into_iter().map(target).collect())
+}
+
+/// Returns the keys of an execution's hosts; none if it doesn't lock them.
+async fn keys(services: &Services, execution: &Execution, written: &WrittenHosts) -> Result<BTreeSet<String>> {
+    if !is_locking(services, execution).await? {
+        return Ok(BTreeSet::new());
     }
-    Ok(names.iter().map(|name| format!("{KEY_PREFIX}{name}")).collect())
+    Ok(targets(services, execution, written).await?.into_iter().flat_map(|target| target.keys).collect())
 }
 
 /// Returns the registered hosts that have the name or the address of a plain item. More items can't be locked.
@@ -68,23 +123,54 @@ pub(crate) async fn candidates(services: &Services, plain: &[PlainHost]) -> Resu
     Ok(candidates.into_values().collect())
 }
 
-fn held_by(execution: &Execution) -> BTreeSet<String> {
-    execution.permits.iter().map(|permit| permit.key.clone()).filter(|key| is_host_key(key)).collect()
+/// Returns the locks of which an execution holds the permit or a turn.
+pub fn held_by(execution: &Execution) -> BTreeSet<String> {
+    let keys = execution.permits.iter().map(|permit| permit.key.as_str()).filter(|key| is_host_key(key));
+    keys.map(|key| lock_of(key).to_owned()).collect()
 }
 
-/// Returns the nearest workflow above that holds hosts: its action, and its keys.
-async fn holder_above(services: &Services, execution: &Execution) -> Result<Option<(String, BTreeSet<String>)>> {
-    let mut next = execution.parent;
-    for _ in 0..execution.depth {
-        let Some(id) = next else { break };
-        let Some(workflow) = large::read(services, id).await? else { break };
-        let held = held_by(&workflow);
-        if !held.is_empty() {
-            return Ok(Some((workflow.action.clone(), held)));
+/// The workflows above an execution that hold hosts.
+#[derive(Default)]
+pub(super) struct HoldersAbove {
+    nearest: Option<StoredExecution>,
+    /// For each lock, the nearest workflow that holds it.
+    by_lock: BTreeMap<String, Id>,
+}
+
+impl HoldersAbove {
+    pub async fn read(services: &Services, execution: &Execution) -> Result<Self> {
+        let (mut holders, mut next) = (Self::default(), execution.parent);
+        for _ in 0..execution.depth {
+            let Some(id) = next else { break };
+            let Some(workflow) = Box::pin(large::read(services, id)).await? else { break };
+            next = workflow.parent;
+            for lock in held_by(&workflow) {
+                holders.by_lock.entry(lock).or_insert(id);
+                holders.nearest.get_or_insert_with(|| workflow.clone());
+            }
         }
-        next = workflow.parent;
+        Ok(holders)
     }
-    Ok(None)
+
+    pub fn into_locks(self) -> impl Iterator<Item = String> {
+        self.by_lock.into_keys()
+    }
+
+    /// Returns a lock that a task may not wait for, with the workflow that should have it. A workflow can't be asked to
+    /// lock the hosts of another team.
+    fn find_missing<'a>(
+        &self,
+        services: &Services,
+        task: &Execution,
+        keys: &'a BTreeSet<String>,
+    ) -> Option<(&Execution, &'a str)> {
+        let workflow: &Execution = self.nearest.as_ref()?;
+        let is_of_other_team = workflow.context.acting_team() != task.context.acting_team();
+        if is_of_other_team && services.supports(Feature::LASTING_HOST_LOCKS) {
+            return None;
+        }
+        Some((workflow, keys.iter().find(|key| !self.by_lock.contains_key(*key))?))
+    }
 }
 
 /// Returns none for an execution that [`require_lockable`] refuses.
@@ -93,10 +179,16 @@ pub(super) async fn limits(services: &Services, execution: &Execution) -> Result
         return Ok(Vec::new());
     }
     let keys = keys(services, execution, &WrittenHosts::of_stored(services, execution).await?).await?;
-    if !(1..=MAX_LOCKED_HOSTS).contains(&keys.len()) || Box::pin(holder_above(services, execution)).await?.is_some() {
+    let above = HoldersAbove::read(services, execution).await?;
+    if keys.len() > MAX_LOCKED_HOSTS || above.find_missing(services, execution, &keys).is_some() {
         return Ok(Vec::new());
     }
-    Ok(keys.into_iter().map(|key| Limit { key, threshold: 1, cancel: false }).collect())
+    let has_turns = services.supports(Feature::LASTING_HOST_LOCKS);
+    let requested = keys.into_iter().filter_map(|key| match above.by_lock.get(&key) {
+        Some(workflow) => has_turns.then(|| format!("{key}{TURN_SEPARATOR}{workflow}")),
+        None => Some(key),
+    });
+    Ok(requested.map(|key| Limit { key, threshold: 1, cancel: false }).collect())
 }
 
 /// Fails if an execution can't have all the locks that its policy asks for.
@@ -107,26 +199,25 @@ pub(crate) async fn require_lockable(services: &Services, execution: &Execution,
             "A run can lock up to {MAX_LOCKED_HOSTS} hosts. Run the action on fewer at a time."
         )));
     }
-    if !keys.is_empty()
-        && let Some((workflow, held)) = holder_above(services, execution).await?
-        && let Some(missing) = keys.difference(&held).next()
-    {
-        return Err(DomainError::Invalid(format!(
-            "This task would lock {}, but workflow {workflow} holds other hosts, so two runs could wait for each other \
-             forever. Add the host to a parameter of the workflow that has format: host.",
-            describe(missing)
-        )));
+    if keys.is_empty() {
+        return Ok(());
     }
-    Ok(())
+    let above = HoldersAbove::read(services, execution).await?;
+    let Some((workflow, missing)) = above.find_missing(services, execution, &keys) else { return Ok(()) };
+    Err(DomainError::Invalid(format!(
+        "This task would lock {}, but workflow {} holds other hosts, so two runs could wait for each other forever. Add \
+         the host to a parameter of the workflow that has format: host.",
+        describe(missing),
+        workflow.action
+    )))
 }
 
 /// Fails unless a claimed execution, or a workflow above it, holds the locks that its policy asks for.
 pub(crate) async fn require_held(services: &Services, execution: &Execution, written: &WrittenHosts) -> Result<()> {
     let mut missing = &keys(services, execution, written).await? - &held_by(execution);
-    if !missing.is_empty()
-        && let Some((_, held)) = holder_above(services, execution).await?
-    {
-        missing = &missing - &held;
+    if !missing.is_empty() {
+        let above = HoldersAbove::read(services, execution).await?;
+        missing.retain(|key| !above.by_lock.contains_key(key));
     }
     let Some(key) = missing.first() else { return Ok(()) };
     Err(DomainError::Invalid(format!(

@@ -6,12 +6,18 @@
 //! So even if the coordinator forgets or repeats a grant, no more executions run than there are slots. The commit of a
 //! completed status deletes the permits, and [`PermitReleaser`] releases them in the coordinator. [`reconcile()`] makes
 //! both sides of a key agree again after a lost release or a loss of the coordinator's state.
+//!
+//! Only the permits of hosts can [outlast their holder](kept_locks).
 
 mod admit;
+mod deadlocks;
 pub mod host_locks;
+pub mod kept_locks;
 mod limits;
 mod reconcile;
 mod releases;
+pub mod unconfirmed;
+pub mod withheld_hosts;
 
 use coordinator::CoordinatorError;
 
@@ -19,6 +25,7 @@ use crate::DomainError;
 
 pub(crate) use admit::require_held;
 pub use admit::{AdmitOutcome, admit, assign_free_slots, mark_waiting, needs_permits};
+pub use deadlocks::break_deadlock;
 pub use limits::{Limit, limits_for};
 pub use reconcile::{ReconcileReport, reconcile, reconcile_all};
 pub use releases::PermitReleaser;
