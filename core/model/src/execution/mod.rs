@@ -186,6 +186,10 @@ pub struct Execution {
     /// Set while an outside system works on the execution, and no runner does. `check_at` is the time of the next question.
     pub external: Option<ExternalWork>,
     pub remote_work: Option<Box<remote_work::RemoteWork>>,
+    /// Set if its hosts keep the state of its scripts, so that another runner can continue the attempt. That runner starts
+    /// each script that `remote_work` doesn't list.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub adoptable: bool,
     /// When the scheduler released the execution. Set only in messages: the runner that claims the execution writes it
     /// to the log as the time of `scheduled`.
     pub released_at: Option<Timestamp>,

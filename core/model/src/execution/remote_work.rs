@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{Execution, Json};
+use crate::{Execution, Json, Status, Timestamp};
 
 /// Member of a host's result that is `true` if the end of its command isn't confirmed.
 pub const HOST_FLAG: &str = "may_still_run";
@@ -14,6 +14,9 @@ pub const HOSTS_FIELD: &str = "may_still_run_on";
 
 /// The action that runs Ansible playbooks, which nodes implement themselves.
 pub const PLAYBOOK_ACTION: &str = "core.playbook";
+
+/// The parameter with which a remote command or script outlives its node.
+pub const DURABLE_PARAMETER: &str = "durable";
 
 const MAX_NAMED_HOSTS: usize = 5;
 
@@ -28,12 +31,36 @@ pub struct RemoteWork {
     /// The runner's own record of these processes, if the parameters don't suffice to end them. It has no secrets.
     #[serde(default, skip_serializing_if = "Value::is_null")]
     pub details: Value,
+    /// For an [adoptable](Execution::adoptable) execution: the time until which runners try to reach its hosts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follow_until: Option<Timestamp>,
+    /// A sentence that says why no runner follows its scripts at present.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub obstacle: Option<String>,
+    /// Number of runners that were lost with the attempt before any of them had recorded a host.
+    #[serde(default, skip_serializing_if = "super::is_default")]
+    pub early_losses: u32,
 }
 
 impl Execution {
     /// Returns [`RemoteWork::hosts`].
     pub fn unconfirmed_hosts(&self) -> BTreeSet<String> {
         self.remote_work.as_ref().map(|work| work.hosts.clone()).unwrap_or_default()
+    }
+
+    /// Returns `true` if the attempt has no runner, and the next one that gets its job continues it.
+    pub fn awaits_adoption(&self) -> bool {
+        self.adoptable
+            && matches!(self.status, Status::Running | Status::Canceling)
+            && self.claim.as_ref().is_some_and(|claim| claim.session == 0)
+            && self.check_at.is_some()
+    }
+
+    /// Returns `true` if an earlier runner may have started the attempt's work. That work must still be found, followed
+    /// and stopped, even if it wouldn't be allowed to start now.
+    pub fn is_under_way_elsewhere(&self) -> bool {
+        self.external.is_some()
+            || (self.adoptable && self.remote_work.as_ref().is_some_and(|work| !work.hosts.is_empty()))
     }
 
     /// Returns [`RemoteWork::lost_node`].

@@ -108,6 +108,7 @@ pub(super) fn build(services: &Services, Checked { rendered, pool }: Checked) ->
         workflow_revisions: model::WorkflowRevisions::default(),
         external: None,
         remote_work: None,
+        adoptable: false,
         released_at: None,
         pinned: request.pinned,
         expires_at: None,
