@@ -7,13 +7,13 @@ use crate::context::Context;
 use crate::output::{execution, value};
 use crate::terminal::{print_advice, print_line_to_stderr};
 
-/// Says on standard error if an execution waits for a window, an approval, a host, a pool without runners or the workflow database.
-/// People at a terminal also learn of concurrency policies.
+/// Says on standard error if an execution waits for a window, an approval, a host, a pool without runners, the workflow database
+/// or a decision after a restore. People at a terminal also learn of concurrency policies.
 pub async fn explain(context: &Context, document: &Value) {
     let status = execution::status(document);
     let may_lack_runner = document.get("pool").is_some() && ["requested", "scheduled", "delayed"].contains(&status);
     let may_lack_database = status == "running" && document["liveaction"]["action_is_workflow"] == true;
-    if !(may_lack_runner || may_lack_database || status == "delayed") {
+    if !(may_lack_runner || may_lack_database || ["delayed", "pausing", "paused", "canceling"].contains(&status)) {
         return;
     }
     // A user may run an action without being permitted to view its executions.
@@ -22,7 +22,7 @@ pub async fn explain(context: &Context, document: &Value) {
     if let (Some(_), Some(message)) = (&wait.window, &wait.message) {
         print_line_to_stderr(&format!("{message} The execution starts then."));
     }
-    if let Some(message) = wait.message.as_ref().filter(|_| wait.reason == Some(WaitReason::Policy)) {
+    if let (Some(WaitReason::Policy | WaitReason::Pause), Some(message)) = (wait.reason, &wait.message) {
         print_line_to_stderr(message);
     }
     if let Some(approval) = wait.inquiry.filter(|_| status == "delayed") {

@@ -9,7 +9,9 @@ use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::operators::support::{TEST_TIMEOUT, add_timer, add_workflow, assert_ends_as, timer_fires, until_reason};
+use crate::operators::support::{
+    Gates, TEST_TIMEOUT, add_timer, add_workflow, assert_ends_as, timer_fires, until_reason,
+};
 
 fn squall(data_dir: &Path, arguments: &[&str]) -> Result<()> {
     let output = Command::new(binary("squall")).args(arguments).arg("--data-dir").arg(data_dir).output()?;
@@ -134,5 +136,61 @@ async fn nodes_refuse_a_store_whose_restore_was_interrupted() -> Result<()> {
     lab.operate(0, &["restore", archive])?;
     lab.restart(0).await?;
     assert_eq!(secrets(&lab.admin(0).await).await?, ["kept"]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn restore_holds_a_cluster_and_the_cleanups_of_its_workflows() -> Result<()> {
+    let options = TestClusterOptions { nodes: 2, ..TestClusterOptions::default() }.with_long_sessions();
+    let Some(mut lab) = TestCluster::start(options).await? else { return Ok(()) };
+    let (api, gates) = (lab.admin(0).await, Gates::new(&lab)?);
+    let mut ids = Vec::new();
+    for name in ["resumed", "forced"] {
+        let undo = format!("undo-{name}");
+        let task = |gate: &str| json!({"action": "core.local", "input": gates.step(gate)});
+        let tasks = json!({"deploy": task(name), "undo": task(&undo)});
+        add_workflow(&api, name, "orquesta", &json!({"version": 1.0, "on_failure": ["undo"], "tasks": tasks})).await?;
+        ids.push(api.run(&format!("default.{name}"), json!({})).await?);
+        gates.started(name).await;
+        gates.open(&undo)?;
+    }
+    let archive = &lab.dir.join("backup.tar.gz").display().to_string();
+    lab.operate(0, &["backup", archive])?;
+    for (name, id) in ["resumed", "forced"].into_iter().zip(&ids) {
+        gates.open(name)?;
+        assert_ends_as(&api, id, "succeeded").await;
+    }
+    lab.stop(0, TEST_TIMEOUT).await?;
+    lab.stop(1, TEST_TIMEOUT).await?;
+    let report = lab.operate(0, &["restore", archive, "--hold"])?;
+    lab.launch(0)?;
+    lab.restart(1).await?;
+
+    let api = lab.admin(1).await;
+    let waiting = api.run("core.local", gates.step("waiting")).await?;
+    until_reason(&api, &waiting, "no_runner").await;
+    gates.open("waiting")?;
+    lab.wait_ready(0, TEST_TIMEOUT).await;
+    for (index, name) in ["n1", "n2"].into_iter().enumerate() {
+        assert!(report.contains(&format!("squall cluster uncordon {name}")), "{report}");
+        assert!(lab.admin(index).await.health("ready").await?.text.contains(" cordon: "));
+        lab.operate(0, &["cluster", "uncordon", name])?;
+    }
+    assert_ends_as(&api, &waiting, "succeeded").await;
+    for id in &ids {
+        assert!(report.contains(&format!("{id}  default.")), "{report}");
+        eventually("the workflow is paused", TEST_TIMEOUT, || async {
+            api.get(&format!("/v1/executions/{id}")).await.ok().filter(|workflow| workflow["status"] == "paused")
+        })
+        .await;
+    }
+    assert_eq!(gates.starts("undo-resumed"), 0);
+    let decisions =
+        [(json!({"status": "resuming"}), "failed"), (json!({"status": "canceled", "force": true}), "canceled")];
+    for (id, (decision, status)) in ids.iter().zip(decisions) {
+        api.call(Method::PUT, &format!("/v1/executions/{id}"), Some(&decision)).await?;
+        assert_ends_as(&api, id, status).await;
+    }
+    assert_eq!(["resumed", "forced", "undo-resumed", "undo-forced"].map(|name| gates.starts(name)), [1, 1, 1, 0]);
     Ok(())
 }

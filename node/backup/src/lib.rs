@@ -7,8 +7,10 @@
 //! data directory and the store are marked, so that no node starts on half of a restore.
 
 mod archive;
+mod cordons;
 mod create;
 mod documents;
+mod interrupted;
 mod keys;
 mod layout;
 mod progress;
@@ -27,6 +29,7 @@ use store::Store;
 use workflow_state::WorkflowState;
 
 pub use create::{Created, create};
+pub use interrupted::PausedWorkflow;
 pub use layout::{DIVERGED, INCOMPLETE};
 pub use progress::Progress;
 pub use restore::{Losses, RestoreOptions, Restored, Staged, stage};

@@ -1,5 +1,6 @@
 //! Replaces the data of an installation by that of an archive.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,7 +17,7 @@ use crate::resumption::{self, Resumption};
 use crate::scratch::Scratch;
 use crate::sealed::Secrets;
 use crate::swap::{self, Journal};
-use crate::{Installation, Progress, archive, blocking, keys, servers, virtualenvs};
+use crate::{Installation, Progress, archive, blocking, cordons, interrupted, keys, servers, virtualenvs};
 
 #[derive(Debug, Clone, Default)]
 pub struct RestoreOptions {
@@ -194,8 +195,8 @@ impl Staged {
         if mark.is_err() && earlier.is_none() {
             tokio::fs::remove_dir_all(&previous).await?;
         }
-        let replace =
-            self.replace(installation, Journal { workflows_only: self.options.workflows_only, ..journal }, progress);
+        let journal = Journal { workflows_only: self.options.workflows_only, ..journal };
+        let replace = self.replace(installation, journal, &resumption.held_nodes, progress);
         let replaced = match mark? {
             Some(mark) => mark.hold(replace).await,
             None => replace.await,
@@ -214,8 +215,19 @@ impl Staged {
             if !self.options.catch_up {
                 plan.skipped = resumption::skip_ticks(&store, now).await?;
             }
+            plan.paused = interrupted::prepare(&store, now).await?;
             if let Some(node) = &self.options.hold {
-                plan.held_nodes = resumption::hold(&store, installation.store.as_deref(), node, now).await?;
+                // A single node may get its name from an environment that this command doesn't have.
+                plan.held_nodes = cordons::known_nodes(installation.store.as_deref().unwrap_or(&store)).await?;
+                ensure!(
+                    !plan.held_nodes.is_empty() || !installation.is_cluster,
+                    "--hold can't cordon the nodes, because none has used this store yet. Start all nodes once, stop \
+                     them, and repeat the command. Nothing was changed"
+                );
+                plan.held_nodes.insert(node.clone());
+                if installation.store.is_none() {
+                    cordons::write(&store, &plan.held_nodes, now).await?;
+                }
             }
             Ok(plan)
         };
@@ -224,7 +236,13 @@ impl Staged {
         plan
     }
 
-    async fn replace(&self, installation: &Installation, journal: Journal, progress: &Progress) -> Result<u64> {
+    async fn replace(
+        &self,
+        installation: &Installation,
+        journal: Journal,
+        held_nodes: &BTreeSet<String>,
+        progress: &Progress,
+    ) -> Result<u64> {
         let (data_dir, written) = (installation.data_dir.clone(), journal.clone());
         blocking(move || written.write(&data_dir)).await?;
         if self.options.workflows_only {
@@ -233,6 +251,10 @@ impl Staged {
             return blocking(move || Journal::remove(&without_store.data_dir)).await.map(|()| 0);
         }
         let unreadable = servers::upload(installation, self.scratch.path(), progress).await?;
+        // The upload leaves out the archive's cordons.
+        if let Some(store) = &installation.store {
+            cordons::write(&**store, held_nodes, SystemClock.now()).await?;
+        }
         let (staged, own) = (self.scratch.path().to_owned(), installation.clone());
         blocking(move || swap::swap(&staged, &own, journal).and_then(|()| Journal::remove(&own.data_dir))).await?;
         Ok(unreadable)

@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use domain::executions::record::unfinished;
 use model::trigger::timer::{Schedule, TimerCursor};
-use model::{Cordon, Execution, NodeState, Rule, Timestamp, Trigger};
+use model::{Execution, Rule, Timestamp, Trigger};
 use store::{Batch, Query, Store, StoreExt};
+
+use crate::PausedWorkflow;
 
 /// Number of a rule's ticks at which counting stops.
 pub const MAX_COUNTED_TICKS: u64 = 1_000;
@@ -16,6 +18,7 @@ pub struct Resumption {
     pub skipped: Vec<SkippedTicks>,
     /// Number of executions that hadn't ended.
     pub unfinished: u64,
+    pub paused: Vec<PausedWorkflow>,
     /// Names of the nodes that start nothing until they are uncordoned.
     pub held_nodes: BTreeSet<String>,
 }
@@ -59,34 +62,4 @@ pub async fn skip_ticks(store: &dyn Store, now: Timestamp) -> Result<Vec<Skipped
     batch.put(cursor.as_ref(), &TimerCursor::new(now));
     store.commit(batch).await?;
     Ok(skipped)
-}
-
-/// Cordons this node, and those that the cluster's present store knows. Returns their names.
-pub async fn hold(
-    store: &dyn Store,
-    present: Option<&dyn Store>,
-    own: &str,
-    now: Timestamp,
-) -> Result<BTreeSet<String>> {
-    let mut nodes = BTreeSet::from([own.to_owned()]);
-    // A single node may get its name from an environment that this command doesn't have.
-    if present.is_none() {
-        nodes.extend(
-            store.find_all::<model::NodeReport>(&Query::all()).await?.into_iter().map(|report| report.doc.node),
-        );
-    }
-    if let Some(present) = present {
-        let mut states = present.find_all::<NodeState>(&Query::all()).await?;
-        // The servers may have been replaced by empty ones.
-        if states.is_empty() {
-            states = store.find_all(&Query::all()).await?;
-        }
-        nodes.extend(states.into_iter().map(|state| state.doc.node));
-    }
-    for node in &nodes {
-        let cordon =
-            Cordon { id: Cordon::derive_id(node), node: node.clone(), user: "squall restore".to_owned(), at: now };
-        store.insert_or_ignore(&cordon).await?;
-    }
-    Ok(nodes)
 }

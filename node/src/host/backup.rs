@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use backup::resumption::{MAX_COUNTED_TICKS, Resumption, SkippedTicks};
-use backup::{Installation, Progress, RestoreOptions, Restored, Staged};
+use backup::{Installation, PausedWorkflow, Progress, RestoreOptions, Restored, Staged};
 use clap::Args;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -178,7 +178,7 @@ fn report(restored: &Restored, arguments: &RestoreArguments, installation: &Inst
     if arguments.files_only || arguments.workflows_only { Ok(()) } else { report_resumption(&restored.resumption) }
 }
 
-fn report_resumption(Resumption { skipped, unfinished, held_nodes }: &Resumption) -> Result<()> {
+fn report_resumption(Resumption { skipped, unfinished, paused, held_nodes }: &Resumption) -> Result<()> {
     if !skipped.is_empty() {
         print("Timers resume from now. These runs were due after the backup, and are skipped:")?;
     }
@@ -192,10 +192,27 @@ fn report_resumption(Resumption { skipped, unfinished, held_nodes }: &Resumption
     if *unfinished > 0 {
         print(&format!("Executions that were unfinished at the time of the backup: {unfinished}"))?;
     }
+    report_paused(paused)?;
     if !held_nodes.is_empty() {
-        print("No action will start. With Squall running, cancel the executions that must not continue. Then run:")?;
+        print(
+            "These nodes are cordoned, and start no action. With Squall running, cancel the executions that must not \
+             continue. Then run:",
+        )?;
     }
     held_nodes.iter().try_for_each(|node| print(&format!("  squall cluster uncordon {node}")))
+}
+
+fn report_paused(workflows: &[PausedWorkflow]) -> Result<()> {
+    if workflows.is_empty() {
+        return Ok(());
+    }
+    print("These workflows had a running task, whose outcome is unknown. They start no further task and no cleanup:")?;
+    for PausedWorkflow { id, action, tasks } in workflows {
+        print(&format!("  {id}  {action}: {}", Vec::from_iter(tasks.iter().map(String::as_str)).join(", ")))?;
+    }
+    print("Check what these tasks have done. Then, with Squall running, decide about each workflow:")?;
+    print("  st2 execution resume ID          continues as after a failure, including any cleanup")?;
+    print("  st2 execution cancel --force ID  ends it without its cleanup")
 }
 
 fn warn_of_lost_secrets(names: &[String]) {

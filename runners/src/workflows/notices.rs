@@ -99,7 +99,7 @@ pub(super) async fn nested_workflows(services: &Services, workflow: Id) -> Resul
     Ok(found)
 }
 
-/// Returns `true` if a cleanup task of a workflow, or a task below one, can't start without an approval.
+/// Returns `true` if a cleanup task of a workflow, or a task below one, can't start without an approval, or is held.
 pub(super) async fn cleanup_awaits_approval(services: &Services, workflow: Id) -> Result<bool> {
     let (mut unvisited, before) = (vec![workflow], Budget::mark());
     for _ in 0..MAX_NESTED {
@@ -112,7 +112,7 @@ pub(super) async fn cleanup_awaits_approval(services: &Services, workflow: Id) -
                 if parent == workflow && !task.is_cleanup_task() {
                     return Ok(false);
                 }
-                if !task.awaited_approvals.is_empty() {
+                if !task.awaited_approvals.is_empty() || task.is_held {
                     return Ok(true);
                 }
                 unvisited.extend((task.action_is_workflow && task.attempt > 0).then(|| workflow_of(&task)));

@@ -3,6 +3,7 @@
 mod chat;
 mod incidents;
 mod mail;
+mod restored_workflows;
 mod truth;
 mod unattended;
 mod webhooks;

@@ -20,7 +20,7 @@ fn options(settings: &[(&str, &str)]) -> NodeOptions {
     NodeOptions { env: settings.iter().map(|(key, value)| (format!("SQUALL_{key}"), value.to_string())).collect() }
 }
 
-fn squall(bed: &Bed, line: &str) -> Result<String> {
+pub(super) fn squall(bed: &Bed, line: &str) -> Result<String> {
     let output =
         Command::new(binary("squall")).args(line.split(' ')).arg("--data-dir").arg(&bed.node.data_dir).output()?;
     let text = String::from_utf8([output.stdout, output.stderr].concat())?;

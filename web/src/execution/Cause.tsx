@@ -44,6 +44,9 @@ export function Cause(props: Props): ReactNode {
       {props.row.status === "running" && decisive && groupOf(decisive.status) === "waiting" && (
         <BlockedTask row={decisive} />
       )}
+      {["pausing", "canceling"].includes(props.row.status) && props.raw.context?.paused_by && (
+        <HeldCleanup row={props.row} />
+      )}
       <PendingInquiries workflow={props.row.id} except={shown} />
     </>
   );
@@ -162,15 +165,33 @@ function Waiting({ raw, row, path }: Props): ReactNode {
     <section className="cause" data-group={asks ? "asking" : groupOf(row.status)} aria-label="Reason">
       {asks && <h2>{task} is waiting for a response.</h2>}
       {asks && <Answer id={decisive.id} />}
-      {!asks && row.status === "paused" && <h2>{pauseText(raw)}</h2>}
+      {!asks && row.status === "paused" && <Paused raw={raw} row={row} />}
       {!asks && row.status !== "paused" && <Start raw={raw} row={row} />}
     </section>
   );
 }
 
-function pauseText({ context }: RawExecution): string {
-  const by = context?.paused_by ? ` by ${context.paused_by}` : "";
-  return `Paused${by}. No new tasks start until the workflow is resumed.`;
+function Paused({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
+  const { data } = useWait(row);
+  const by = raw.context?.paused_by ? ` by ${raw.context.paused_by}` : "";
+  return (
+    <>
+      <h2>{`Paused${by}. No new tasks start until the workflow is resumed.`}</h2>
+      {data?.reason === "pause" && data.message && <p className="cause-text">{data.message}</p>}
+    </>
+  );
+}
+
+/** Explains a workflow that a restore has paused, and that has another status than `paused`. */
+function HeldCleanup({ row }: { row: Row }): ReactNode {
+  const { data } = useWait(row);
+  if (data?.reason !== "pause" || !data.message) return null;
+  return (
+    <section className="cause" data-group="asking" aria-label="Reason">
+      <h2>The workflow is waiting for a decision.</h2>
+      <p className="cause-text">{data.message}</p>
+    </section>
+  );
 }
 
 /** Says when an execution can begin, and who is in its way. */

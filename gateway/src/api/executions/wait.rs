@@ -5,7 +5,7 @@ use std::collections::hash_map::Entry;
 
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
-use domain::executions::control::pause;
+use domain::executions::control::{pause, restore_pause};
 use domain::executions::pools;
 use domain::executions::record::unfinished;
 use domain::executions::wait::permits::kept_locks::{self, KeptLock};
@@ -108,6 +108,11 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
             reason = Some(WaitReason::Response);
         }
         let closed = if reason == Some(WaitReason::Tasks) { wait_of_task(ctx, execution, now).await? } else { closed };
+        let restored = restore_pause::explain(ctx.services(), execution).await?;
+        if restored.is_some() {
+            reason = Some(WaitReason::Pause);
+        }
+        let closed = restored.or(closed);
         let outage = match reason {
             Some(WaitReason::Response | WaitReason::Pause | WaitReason::StartTime) => None,
             Some(WaitReason::Time | WaitReason::Signal) => None,

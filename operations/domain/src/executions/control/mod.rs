@@ -5,6 +5,7 @@ pub mod cancel;
 pub mod hold;
 pub mod pause;
 mod request;
+pub mod restore_pause;
 pub mod steering;
 
 pub use request::{Change, Control, ControlOutcome, control};

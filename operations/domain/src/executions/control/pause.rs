@@ -8,7 +8,7 @@ use model::{Execution, Id, Resource, Status, Timestamp, WorkflowLanguage};
 use store::{Condition, Query, StoreExt};
 
 use super::cancel::request_workflow_cancel;
-use super::{Change, Control, hold};
+use super::{Change, Control, hold, restore_pause};
 use crate::executions::StoredExecution;
 use crate::executions::record::kinds;
 use crate::executions::record::results::StoredResult;
@@ -37,6 +37,9 @@ pub(super) async fn set_status(
         services.bus.publish(Arc::new(Event::Cancel { execution: changed.id }));
     }
     request_workflow_cancel(services, &changed).await;
+    if restore_pause::awaits_decision(execution) && execution.status != Status::Paused && changed.pause.is_none() {
+        Box::pin(restore_pause::release_tasks(services, changed.id)).await?;
+    }
     Ok(changed)
 }
 
@@ -118,6 +121,16 @@ fn mark_pausing(execution: &mut Execution, user: &str, now: Timestamp) -> Result
 fn mark_resuming(execution: &mut Execution, user: &str, now: Timestamp) -> Result<bool> {
     let live = execution.liveaction_id;
     match execution.status {
+        // A held cleanup may keep such a workflow from ever becoming `paused`.
+        Status::Pausing if restore_pause::awaits_decision(execution) => {
+            mark_status(execution, Status::Paused, now)?;
+            mark_resuming(execution, user, now)
+        }
+        Status::Canceling if restore_pause::awaits_decision(execution) => {
+            execution.pause = None;
+            execution.context.resumed_by.set(user);
+            Ok(true)
+        }
         Status::Running => Ok(false),
         Status::Paused => {
             execution.pause = None;

@@ -8,6 +8,9 @@ use store::StoreExt;
 
 use crate::{Result, Services};
 
+/// The name under which a restore pauses workflows.
+pub(crate) const RESTORE_USER: &str = "squall restore";
+
 /// The fields of a workflow's execution that decide whether its tasks may go on. Each task reads them, and the others
 /// may be large.
 #[derive(Debug, Clone, Deserialize)]
@@ -27,6 +30,7 @@ pub(crate) struct Ancestor {
 struct AncestorContext {
     acting_team: Option<String>,
     cancelled_by: Option<String>,
+    paused_by: Option<String>,
     #[serde(default)]
     orquesta: AncestorTask,
 }
@@ -42,6 +46,7 @@ impl From<&Execution> for Ancestor {
         let context = AncestorContext {
             acting_team: execution.context.server.acting_team.get().cloned(),
             cancelled_by: execution.context.cancelled_by.get().cloned(),
+            paused_by: execution.context.paused_by.get().cloned(),
             orquesta,
         };
         let Execution { id, status, parent, pause, cancel_mode, .. } = *execution;
@@ -81,6 +86,14 @@ impl Ancestor {
     pub fn is_paused_by_user(&self) -> bool {
         self.pause == Some(PauseOrigin::User)
     }
+
+    /// Returns `true` if a restore has paused the workflow, and nobody has resumed it or forced its end.
+    pub fn awaits_decision(&self) -> bool {
+        self.is_paused_by_user()
+            && self.context.paused_by.as_deref() == Some(RESTORE_USER)
+            && self.cancel_mode != CancelMode::Forced
+            && !self.status.is_completed()
+    }
 }
 
 /// Returns the outermost of a task's ancestors to whose cleanup it belongs.
@@ -99,7 +112,11 @@ pub(crate) async fn controlling_ancestors(services: &Services, task: &Execution)
     let Some(owner) = cleanup_tasks.position(|is_cleanup| is_cleanup).filter(|owner| *owner < above.len()) else {
         return Ok(above);
     };
-    let outer = above.split_off(owner);
+    let mut outer = above.split_off(owner);
+    // The pause of a restore holds a cleanup even during a cancellation.
+    for workflow in outer.iter_mut().filter(|workflow| workflow.awaits_decision()) {
+        workflow.status = Status::Paused;
+    }
     let in_team = outer.iter().take_while(|workflow| workflow.team() == outer[0].team()).count();
     let controls = |(level, workflow): &(usize, Ancestor)| {
         !workflow.is_stopped()

@@ -1,0 +1,114 @@
+//! Prepares the executions that were unfinished at the time of the backup.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::Result;
+use domain::executions::control::restore_pause;
+use domain::executions::record::unfinished;
+use model::{Execution, Id, Timestamp, Versioned};
+use store::{Store, StoreExt};
+
+/// An outermost workflow that waits for a person's decision.
+#[derive(Debug, Clone)]
+pub struct PausedWorkflow {
+    pub id: Id,
+    pub action: String,
+    /// Names of the tasks whose outcome is unknown.
+    pub tasks: BTreeSet<String>,
+}
+
+/// Pauses the workflows that had a running task, and returns them. No node adopts any execution afterwards: a script that
+/// the archive shows as not started may have run since.
+pub async fn prepare(store: &dyn Store, now: Timestamp) -> Result<Vec<PausedWorkflow>> {
+    let query = unfinished::with_status(unfinished::statuses());
+    let (mut paused, mut after) = (BTreeMap::<Id, PausedWorkflow>::new(), None);
+    while let Some(page) = store.next_page::<Execution>(query.clone(), &mut after).await? {
+        for mut execution in page {
+            if restore_pause::has_unknown_outcome(&execution)
+                && let Some(root) = outermost_workflow(store, &execution).await?
+            {
+                let listed = PausedWorkflow { id: root.id, action: root.doc.action, tasks: BTreeSet::new() };
+                paused.entry(listed.id).or_insert(listed).tasks.insert(task_name(&execution).to_owned());
+            }
+            if std::mem::take(&mut execution.doc.adoptable) {
+                store.update(execution).await?;
+            }
+        }
+    }
+    for id in paused.keys() {
+        if let Some(mut workflow) = store.read::<Execution>(*id).await? {
+            restore_pause::apply(&mut workflow.doc, now)?;
+            store.update(workflow).await?;
+        }
+    }
+    Ok(paused.into_values().collect())
+}
+
+/// Returns the outermost unfinished workflow above a task. Its pause holds everything below it.
+async fn outermost_workflow(store: &dyn Store, task: &Execution) -> Result<Option<Versioned<Execution>>> {
+    let (mut outermost, mut parent, mut seen) = (None, task.parent, BTreeSet::new());
+    // Imported executions may name any parent, so the links could form a cycle.
+    while let Some(id) = parent.filter(|id| seen.insert(*id)) {
+        let workflow = match store.read::<Execution>(id).await {
+            Ok(Some(workflow)) => workflow,
+            Ok(None) | Err(store::StoreError::Corrupt { .. }) => break,
+            Err(error) => return Err(error.into()),
+        };
+        parent = workflow.parent;
+        if workflow.action_is_workflow && !workflow.status.is_completed() {
+            outermost = Some(workflow);
+        }
+    }
+    Ok(outermost)
+}
+
+fn task_name(task: &Execution) -> &str {
+    let name = task.context.task().and_then(|link| link.task_name.as_deref());
+    name.or(task.context.chain_task_name()).unwrap_or(&task.action)
+}
+
+#[cfg(test)]
+mod tests {
+    use model::{Resource, Status};
+    use serde_json::json;
+    use store::{Batch, SqliteStore, Write};
+
+    use super::*;
+
+    /// Stores an execution without the checks of admission.
+    async fn put(store: &dyn Store, name: &str, status: Status, mut fields: serde_json::Value) -> Id {
+        let id = Id::of_content(name.as_bytes());
+        for field in ["id", "liveaction_id", "action_snapshot", "runner_snapshot"] {
+            fields[field] = json!(id);
+        }
+        for (field, value) in [("status", json!(status)), ("action", json!(name)), ("runner_type", json!("any"))] {
+            fields[field] = value;
+        }
+        fields["action_is_workflow"] = json!(fields.get("parent").is_none());
+        fields["log"] = json!([]);
+        fields["start_timestamp"] = json!(Timestamp::default());
+        let keys = serde_json::from_value::<Execution>(fields.clone()).unwrap().keys();
+        let body = fields.to_string();
+        let writes = vec![Write::Insert { collection: Execution::COLLECTION, id, body, keys, or_ignore: false }];
+        store.commit(Batch { writes, ..Batch::new() }).await.unwrap();
+        id
+    }
+
+    #[tokio::test]
+    async fn running_script_is_not_adopted_and_only_its_workflow_is_paused() {
+        let store = SqliteStore::temporary().await.unwrap();
+        let rollout = put(&store, "rollout", Status::Running, json!({})).await;
+        let script = put(&store, "script", Status::Running, json!({"parent": rollout, "adoptable": true})).await;
+        let asking = put(&store, "asking", Status::Running, json!({})).await;
+        put(&store, "inquiry", Status::Pending, json!({"parent": asking})).await;
+        let external = json!({"parent": asking, "external": {"reference": {}, "checks": 0}});
+        put(&store, "outside", Status::Running, external).await;
+
+        let paused = prepare(&store, Timestamp::default()).await.unwrap();
+        assert_eq!(Vec::from_iter(paused.iter().map(|workflow| workflow.id)), [rollout]);
+        let read = async |id| store.read::<Execution>(id).await.unwrap().unwrap().doc;
+        assert!(!read(script).await.adoptable);
+        assert!(restore_pause::awaits_decision(&read(rollout).await));
+        assert_eq!(read(asking).await.status, Status::Running);
+    }
+}
