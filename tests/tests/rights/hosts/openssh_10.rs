@@ -24,11 +24,16 @@ async fn tests_of_one_machine_get_the_node_no_ban() -> Result<()> {
     std::fs::write(fleet.sshd.at("ssh_config"), format!("IdentityFile {}\n", fleet.sshd.key().display()))?;
     register(&fleet, "app", &sshd, &sshd.user)?;
     register(&fleet, "typo", &sshd, "nobody")?;
-    // Each of these makes one failed login.
-    for _ in 0..2 {
-        assert_has(fleet.st2("host test app")?, "ok    node key");
-        assert_has(fleet.refusal("host test typo"), "FAIL  login: ");
-    }
+    // Each test makes one failed login. Together, they leave no time for a penalty to expire.
+    let (admin, body) = (&fleet.admin, json!({}));
+    let (app, typo) = ("/v1/hosts/app/test", "/v1/hosts/typo/test");
+    let tests =
+        tokio::join!(admin.post(app, &body), admin.post(typo, &body), admin.post(app, &body), admin.post(typo, &body));
+    assert_has(tests.0?, "Logged in as");
+    assert_has(tests.1?, "Authentication failed");
+    assert_has(tests.2?, "Logged in as");
+    assert_has(tests.3?, "Authentication failed");
+    assert_has(fleet.st2("host test app")?, "ok    node key");
     assert_eq!(fleet.remote(&fleet.admin, "host:app").await?["app"]["succeeded"], true);
     assert!(!has_banned(&sshd), "{}", sshd.log());
     Ok(())
