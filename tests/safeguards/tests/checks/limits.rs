@@ -49,6 +49,12 @@ pub fn on_start(world: &World, work: &Work) -> Result<()> {
             Effect::OnePerHost => {
                 active(&|other| other.stored.action == work.stored.action && other.host() == work.host()) <= 1
             }
+            // All runs share one host, so only the workflows above a locked one may hold it too.
+            Effect::LocksHosts => {
+                let is_above = |other: &Work| world.downwards(other).any(|below| below.id == work.id);
+                let is_locking = |other: &Work| world.effects_on(other).any(|effect| effect == Effect::LocksHosts);
+                active(&|other| other.id != work.id && is_locking(other) && !is_above(other)) == 0
+            }
             Effect::DelayInMinute(_) | Effect::CancelInMinute(_) | Effect::NeedsApproval => continue,
             Effect::Retries(limit) => work.retry_count() <= limit,
         };

@@ -42,6 +42,11 @@ pub fn definition(scenario: &Scenario, setup: &Setup, action: &str) -> String {
             if scenario.files {
                 document["input"] = json!([&INPUT[..], &["report"]].concat());
             }
+            if let Some(input) =
+                document["input"].as_array_mut().filter(|_| super::files::locks_hosts(scenario, action))
+            {
+                input.push(json!("hosts"));
+            }
             if action == RESTORE {
                 document["vars"] = json!([{"private": "<% config('private') %>"}]);
             }

@@ -125,7 +125,15 @@ pub fn action(scenario: &Scenario, setup: &Setup, reference: &str) -> Value {
     });
     action["entry_point"] = json!(format!("workflows/{name}.yaml"));
     action["parameters"]["nobody"] = json!({"type": "array", "default": []});
+    if locks_hosts(scenario, reference) {
+        action["parameters"]["hosts"] =
+            json!({"type": "string", "format": "host", "immutable": true, "default": "group:{{ host }}"});
+    }
     action
+}
+
+pub fn locks_hosts(scenario: &Scenario, workflow: &str) -> bool {
+    scenario.policies.iter().any(|policy| policy.action == workflow && policy.effect == Effect::LocksHosts)
 }
 
 fn stand_in(scenario: &Scenario, setup: &Setup, reference: &str, mut action: Value) -> Value {
@@ -153,6 +161,7 @@ fn stand_in(scenario: &Scenario, setup: &Setup, reference: &str, mut action: Val
         }
         if scenario.hosts {
             action["parameters"]["hosts"] = json!({"immutable": true, "default": "group:{{ host }}"});
+            action["parameters"]["durable"] = json!({"default": true});
             action["runner_type"] = json!(REMOTE_RUNNER);
         }
         if scenario.teams && scenario.pool {
@@ -216,6 +225,7 @@ pub fn policy(reference: &str, policy: &Policy) -> Value {
         Effect::DelayAbove(threshold) => ("action.concurrency", json!({"threshold": threshold})),
         Effect::CancelAbove(threshold) => ("action.concurrency", json!({"threshold": threshold, "action": "cancel"})),
         Effect::OnePerHost => ("action.concurrency.attr", json!({"threshold": 1, "attributes": ["host"]})),
+        Effect::LocksHosts => ("action.concurrency.host", json!({})),
         Effect::Retries(count) => {
             ("action.retry", json!({"retry_on": "failure", "max_retry_count": count, "delay": DELAY_SECONDS}))
         }

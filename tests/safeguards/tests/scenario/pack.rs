@@ -173,6 +173,8 @@ pub enum Effect {
     DelayAbove(usize),
     CancelAbove(usize),
     OnePerHost,
+    /// An Orquesta workflow locks the group of registered hosts that has the name of its `host`.
+    LocksHosts,
     Retries(u64),
     /// Its window is closed during this minute of the scenario, counted from 0.
     DelayInMinute(u64),
