@@ -35,6 +35,11 @@ impl Fleet {
         self.policy(name, LOCK)
     }
 
+    fn mail_failures(&self, smtp: &SmtpServer) -> Result<()> {
+        let route = json!({"name": "mail", "mail": smtp.route("ops@example.test"), "events": ["failed"]});
+        self.write("ops/routes/mail.yaml", route)
+    }
+
     fn open_gate(&self) -> Result<()> {
         Ok(std::fs::remove_file(self.path("gate"))?)
     }
@@ -118,7 +123,7 @@ async fn an_unconfirmed_host_is_reported_and_stays_locked_until_its_command_ends
     fleet.write_changes(false)?;
     let (change, undo) = (call("change", "hold", "{{ hosts[0] }}"), call("undo", "mark", "{{ hosts | join(',') }}"));
     fleet.locked_steps("roll", json!({"steps": [change], "on_failure": [undo]}))?;
-    fleet.write("ops/routes/mail.yaml", json!({"name": "mail", "mail": smtp.route("ops@example.test")}))?;
+    fleet.mail_failures(&smtp)?;
     fleet.st2("pack install ./ops")?;
     // After this failure, the route would send no other for hours.
     fleet.admin.run("ops.roll", json!({"hosts": ["127.0.0.1:1"]})).await?;
@@ -131,7 +136,7 @@ async fn an_unconfirmed_host_is_reported_and_stays_locked_until_its_command_ends
     assert_has(fleet.admin.finished(&id, TEST_TIMEOUT).await, "Not started on host web1, where a command of");
     assert_eq!(fleet.log(), "(2");
     let mail = smtp.wait_for("Still failing: ops.roll").await;
-    for text in ["Task change was abandoned: The runner on node ", "web1: The command may still be running."] {
+    for text in ["Task change was abandoned: The runner on node ", "It may still be running on web1."] {
         assert_has(&mail.text, text);
     }
 
@@ -162,7 +167,7 @@ async fn a_person_releases_a_host_that_cannot_confirm() -> Result<()> {
     let change = json!({"name": "change", "action": "ops.hold", "input": input("host:web1")});
     fleet.locked_steps("roll", json!({"steps": [change], "on_failure": [call("undo", "mark", "host:web1")]}))?;
     fleet.steps("unlocked", json!({"steps": [change], "on_failure": [call("undo", "mark", "host:web1")]}))?;
-    fleet.write("ops/routes/mail.yaml", json!({"name": "mail", "mail": smtp.route("ops@example.test")}))?;
+    fleet.mail_failures(&smtp)?;
     fleet.st2("pack install ./ops")?;
     let grant = json!({"resource_uid": "host:web1", "permission_types": ["host_view", "host_use"]});
     let role = json!({"name": "user", "permission_grants": [grant]});
