@@ -269,6 +269,8 @@ impl Readiness for NodeReadiness {
         };
         // Read first: the number of actions doesn't grow after it.
         let cordoned_at = load.cordoned_at();
-        Load { running: load.running(), slots: load.slots(), cordoned_at }
+        // A drain waits for this number, and must not wait for scripts that the node hands over when it stops.
+        let running = if cordoned_at.is_some() { load.bound() } else { load.running() };
+        Load { running, slots: load.slots(), cordoned_at }
     }
 }

@@ -11,6 +11,7 @@ pub mod approval;
 pub mod attempt_files;
 mod blocking_read;
 mod chat_result;
+mod handover;
 pub mod host;
 mod host_history;
 pub mod http_request;
@@ -32,6 +33,7 @@ pub mod runner;
 pub mod sdk;
 pub mod shell;
 pub mod stop;
+mod stored_log;
 mod waits;
 #[cfg_attr(not(feature = "winrm"), path = "winrm/left_out.rs")]
 pub mod winrm;

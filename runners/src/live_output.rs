@@ -16,6 +16,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::line_stream::LineStream;
+use crate::stored_log::StoredLog;
 
 /// Delay before output is stored, to collect more of it.
 const FLUSH_DELAY: Duration = Duration::from_millis(100);
@@ -87,6 +88,7 @@ impl LiveOutput {
                 stdout: LineStream::new(),
                 stderr: LineStream::new(),
                 position: OutputPosition::default(),
+                shared: None,
             };
             live.waiting = Mutex::new(Some(Box::new((writer, woken, progress))));
             (live.wake, live.stored) = (Some(wake), stored);
@@ -112,6 +114,13 @@ impl LiveOutput {
         let streamed = self.pending.lock().streamed;
         // Without the task, output is discarded.
         let _ = self.stored.clone().wait_for(|stored| streamed.saturating_sub(*stored) < MAX_PENDING_BYTES).await;
+    }
+
+    /// Declares, before the first output, that other nodes may store the same output. See [`StoredLog`].
+    pub(crate) fn share(&self, has_labels: bool) {
+        if let Some(waiting) = self.waiting.lock().as_mut() {
+            waiting.0.shared = Some(StoredLog::new(has_labels));
+        }
     }
 
     /// Returns a masker of the secrets that are known so far.
@@ -192,6 +201,8 @@ struct OutputWriter {
     stdout: LineStream,
     stderr: LineStream,
     position: OutputPosition,
+    /// Set if other nodes may store the same output.
+    shared: Option<StoredLog>,
 }
 
 impl OutputWriter {
@@ -243,7 +254,11 @@ impl OutputWriter {
         while !chunks.is_empty() {
             let batch = chunks.drain(..chunks.len().min(MAX_BATCH_CHUNKS)).collect();
             let position = &mut self.position;
-            if let Err(error) = executions::append_output(&self.services, &self.execution, position, batch).await {
+            let stored = match &mut self.shared {
+                Some(log) => log.append(&self.services, &self.execution, position, batch).await,
+                None => executions::append_output(&self.services, &self.execution, position, batch).await.map(drop),
+            };
+            if let Err(error) = stored {
                 tracing::warn!(execution = %self.execution.id, %error, "a piece of live output was not stored");
             }
         }

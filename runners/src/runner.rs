@@ -166,8 +166,13 @@ impl Attempt<'_> {
 
     /// Replaces the record of the processes that the attempt has on other hosts or is about to start, in case its node is lost.
     pub async fn record_remote_work(&self, hosts: BTreeSet<String>, details: Value) -> Result<(), AttemptError> {
-        let work = RemoteWork { hosts, details, ..RemoteWork::default() };
-        let replace = || Box::pin(remote_work::record(self.services, self.execution, &work));
+        self.store_remote_work(&RemoteWork { hosts, details, ..RemoteWork::default() }).await
+    }
+
+    /// Fails if the attempt now belongs to another node.
+    pub(crate) async fn store_remote_work(&self, work: &RemoteWork) -> Result<(), AttemptError> {
+        let secrets = self.stop.handover().secrets.lock().clone();
+        let replace = || Box::pin(remote_work::record(self.services, self.execution, work, &secrets));
         let replaced = until_store_answers(&self.stop, replace).await;
         Ok(replaced.ok_or_else(|| AttemptError::new("the session ended before the start"))??)
     }
@@ -205,6 +210,7 @@ impl Attempt<'_> {
         let (now, ttl) = (self.services.now(), self.host.options.api.token_ttl);
         let token = self.host.tokens.issue(self.execution.id, &principal.to_string(), limits, now, ttl);
         self.secrets.lock().add(&token);
+        self.stop.handover().secrets.lock().add(&token);
         Ok(Some(token))
     }
 

@@ -1,7 +1,11 @@
 //! Requests to stop an attempt.
 
+use std::sync::Arc;
+
 use model::Status;
 use tokio::sync::watch;
+
+use crate::handover::Handover;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StopReason {
@@ -39,22 +43,30 @@ impl StopSender {
 }
 
 #[derive(Debug, Clone)]
-pub struct StopReceiver(watch::Receiver<Option<StopReason>>);
+pub struct StopReceiver {
+    reasons: watch::Receiver<Option<StopReason>>,
+    handover: Arc<Handover>,
+}
 
 impl StopReceiver {
     pub fn new() -> (StopSender, Self) {
         let (sender, receiver) = watch::channel(None);
-        (StopSender(sender), Self(receiver))
+        (StopSender(sender), Self { reasons: receiver, handover: Arc::default() })
+    }
+
+    /// Returns the alternative to a stop, which some attempts have.
+    pub(crate) const fn handover(&self) -> &Arc<Handover> {
+        &self.handover
     }
 
     pub fn reason(&self) -> Option<StopReason> {
-        *self.0.borrow()
+        *self.reasons.borrow()
     }
 
     /// Waits for a reason that this receiver has not yet returned. Never completes if there is none. Cancel safe.
     pub async fn next(&mut self) -> StopReason {
-        let changed = self.0.changed().await;
-        match changed.ok().and_then(|()| *self.0.borrow_and_update()) {
+        let changed = self.reasons.changed().await;
+        match changed.ok().and_then(|()| *self.reasons.borrow_and_update()) {
             Some(reason) => reason,
             None => std::future::pending().await,
         }

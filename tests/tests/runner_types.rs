@@ -20,6 +20,7 @@ async fn parameters_of_all_runners_are_as_recorded() -> Result<()> {
         if name.starts_with("remote-shell-") {
             // Squall's additions are optional, and have no default.
             expected["reuse_connection"] = json!({"type": "boolean"});
+            expected["durable"] = json!({"type": "boolean"});
         }
         if name == "remote-shell-cmd" {
             expected["raw"] = json!({"type": "boolean"});

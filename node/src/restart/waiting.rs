@@ -140,11 +140,11 @@ impl Restarts {
 
     fn hold_if_idle(&self) -> bool {
         let Some(runners) = &self.runners else { return true };
-        if runners.running() > 0 {
+        if runners.bound() > 0 {
             return false;
         }
         runners.set_held(true);
-        runners.running() == 0
+        runners.bound() == 0
     }
 
     fn set_held(&self, is_held: bool) {

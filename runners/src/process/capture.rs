@@ -57,6 +57,8 @@ pub struct Capture {
     max_tail: usize,
     room: CaptureBudget,
     total: u64,
+    /// Set if more than `total` was written.
+    is_count_lost: bool,
 }
 
 impl Capture {
@@ -66,7 +68,7 @@ impl Capture {
 
     pub const fn with_budget(room: CaptureBudget) -> Self {
         let max_tail = if room.own / 8 < MAX_TAIL_BYTES { room.own / 8 } else { MAX_TAIL_BYTES };
-        Self { head: Vec::new(), tail: VecDeque::new(), max_tail, room, total: 0 }
+        Self { head: Vec::new(), tail: VecDeque::new(), max_tail, room, total: 0, is_count_lost: false }
     }
 
     pub fn push(&mut self, bytes: &[u8]) {
@@ -75,6 +77,11 @@ impl Capture {
         self.head.extend_from_slice(&bytes[..kept]);
         self.tail.extend(&bytes[kept.max(bytes.len().saturating_sub(self.max_tail))..]);
         self.tail.drain(..self.tail.len().saturating_sub(self.max_tail));
+    }
+
+    /// Notes that an unknown number of bytes is missing.
+    pub const fn lose_count(&mut self) {
+        self.is_count_lost = true;
     }
 
     pub const fn is_truncated(&self) -> bool {
@@ -108,8 +115,9 @@ impl Capture {
         };
         if truncated {
             let together = if self.room.common.is_some() { " for all hosts together" } else { "" };
+            let more = if self.is_count_lost { " or more" } else { "" };
             text.push_str(&format!(
-                "\n[truncated: the limit runners.max_output_size is {} bytes{together}, {} were written]\n",
+                "\n[truncated: the limit runners.max_output_size is {} bytes{together}, {}{more} were written]\n",
                 self.room.limit, self.total
             ));
         }

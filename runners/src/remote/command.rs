@@ -9,6 +9,7 @@
 
 use bytes::Bytes;
 use model::Id;
+use serde::{Deserialize, Serialize};
 
 use super::fish;
 use super::greeting::{GREET, LEAVE_CSH, LEAVE_FISH};
@@ -59,7 +60,7 @@ pub struct Command {
 }
 
 /// The words in a command or script that call for extra steps on the host.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Mentions {
     pub sudo: bool,
     pub output_directory: bool,
@@ -81,6 +82,9 @@ impl Mentions {
 }
 
 impl Command {
+    /// The variable by which a [sweep](super::sweep) finds the processes of an execution.
+    pub const MARK: &str = "ST2_ACTION_EXECUTION_ID";
+
     pub const fn may_use_sudo(&self) -> bool {
         self.sudo || self.mentions.sudo
     }
@@ -136,20 +140,24 @@ impl Command {
 
     /// Runs one of Squall's own scripts as root, on a terminal.
     pub fn script_as_root(&self, text: &str) -> Line {
-        let shell = if self.sudo { "bash" } else { "sh" };
-        let script = format!("{GREET}; {} -- {shell} -c {ARGUMENT}", self.sudo_program(true));
+        let script = format!("{GREET}; {} -c {ARGUMENT}", self.root_shell(true));
         Line { wants_terminal: true, stdin: self.password_line(), ..Line::in_sh(&script, text) }
+    }
+
+    /// Returns the words that start a shell as root. They read [`Self::password_line`].
+    pub fn root_shell(&self, has_terminal: bool) -> String {
+        format!("{} -- {}", self.sudo_program(has_terminal), if self.sudo { "bash" } else { "sh" })
     }
 
     fn in_directory(&self, workspace: &Workspace<'_>) -> String {
         let directory = if self.quote_cwd { quote(&self.cwd) } else { self.cwd.clone() };
-        let script = workspace.script().as_deref().map(quote).unwrap_or_default();
+        let script = workspace.script_call().unwrap_or_default();
         // After `&&`, an empty command is an error.
         workspace.localize(&format!("cd {directory} || exit; : && {script}{}", self.text))
     }
 
     fn label(&self) -> String {
-        format!(": ST2_ACTION_EXECUTION_ID={}; ", self.execution)
+        format!(": {}={}; ", Self::MARK, self.execution)
     }
 
     /// Calls sudo so that it never waits for input from a terminal.
@@ -161,7 +169,7 @@ impl Command {
         }
     }
 
-    fn password_line(&self) -> Option<Bytes> {
+    pub fn password_line(&self) -> Option<Bytes> {
         self.sudo_password.as_ref().map(|password| format!("{password}\n").into())
     }
 

@@ -1,4 +1,4 @@
-//! Fetches the files in a host's output directory and removes its workspace, with one command.
+//! Fetches the files in a host's output directory and may remove its workspace, with one command.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -27,13 +27,16 @@ pub struct Download<'a> {
     pub label: Option<&'a str>,
     /// Size of the files of all hosts so far.
     pub total: &'a AtomicU64,
+    /// Removes the workspace afterwards.
+    pub removes: bool,
 }
 
 impl Download<'_> {
     /// Stores the files as output of the execution. After an error, the workspace may be left.
     pub async fn fetch(&self, connection: &Connection, workspace: &Workspace<'_>) -> HostFiles {
         let code = Vec::from_iter(include_str!("download.sh").lines().filter(|line| !line.starts_with('#')));
-        let text = format!("set -- {} {BLOCK_BYTES}\n{}\n{}", workspace.output(), code.join("\n"), workspace.removal());
+        let removal = if self.removes { workspace.removal() } else { String::new() };
+        let text = format!("set -- {} {BLOCK_BYTES}\n{}\n{removal}", workspace.output(), code.join("\n"));
         let mut files = HostFiles::default();
         let fetch = async {
             let (mut reader, writer) = step::start(connection, &Line::script(&text)).await?.split();

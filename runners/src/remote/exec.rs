@@ -1,8 +1,10 @@
 //! Execution of one command on a connection, with its output, exit status and timeout.
 
+use std::collections::VecDeque;
 use std::pin::pin;
 use std::time::Duration;
 
+use futures::future::OptionFuture;
 use model::OutputType;
 use russh::client::Msg;
 use russh::{Channel, ChannelMsg, Sig};
@@ -36,7 +38,7 @@ const OVERDUE: Duration = Duration::from_millis(200);
 const MAX_DROPBEAR_BYTES: usize = 9000;
 
 /// Type of stderr data in SSH's protocol.
-const STDERR: u32 = 1;
+pub const STDERR: u32 = 1;
 const STREAMS: [OutputType; 2] = [OutputType::Stdout, OutputType::Stderr];
 
 #[derive(Debug, Clone)]
@@ -54,6 +56,13 @@ impl ExecLimits {
         let done = self.stop.run_until_cancelled(timeout(self.timeout, Box::pin(step))).await;
         done.ok_or(CommandEnd::Stopped)?.map_err(|_| CommandEnd::TimedOut(self.timeout.as_secs()))
     }
+}
+
+/// A line that a host has answered with something else than a greeting. Its input is still open.
+pub struct UngreetedCommand {
+    pub channel: Channel<Msg>,
+    /// The messages so far.
+    pub early: VecDeque<ChannelMsg>,
 }
 
 /// Connection to a host, with the limits of the command on it.
@@ -75,25 +84,21 @@ impl HostSession<'_> {
             Ok(Err(error)) => return HostOutcome::without_output(self.lost(&error.to_string())),
             Ok(Ok(channel)) => channel,
         };
-        let running = RunningCommand {
-            session: *self,
-            channel,
-            stdout: Capture::with_budget(limits.stdout.clone()),
-            stderr: Capture::with_budget(limits.stderr.clone()),
-            // A line for sudo doesn't greet, because the upload before it has.
-            filters: (!self.sweep.command.is_raw && !self.sweep.command.sudo)
-                .then(|| STREAMS.map(|_| GreetingFilter::new(self.sweep.proof))),
-            code: None,
-            is_refused: false,
-            is_closed: false,
-            is_stopping: false,
-            live,
-        };
-        let mut outcome = Box::pin(running.run(line, deadline)).await;
+        // A line for sudo doesn't greet, because the upload before it has.
+        let greets = !self.sweep.command.is_raw && !self.sweep.command.sudo;
+        let running = RunningCommand::new(*self, channel, greets, live);
+        let mut outcome = Box::pin(running.run(Some(line), deadline)).await;
         if line.wants_terminal {
             outcome.stdout = outcome.stdout.replace("\r\n", "\n");
         }
         outcome
+    }
+
+    /// Ends the input of a command, and reads its output.
+    pub async fn resume(&self, UngreetedCommand { channel, early }: UngreetedCommand, live: HostLog<'_>) -> HostOutcome {
+        let _ = timeout(EXIT_TIMEOUT, channel.eof()).await;
+        let running = RunningCommand { early, ..RunningCommand::new(*self, channel, true, live) };
+        Box::pin(running.run(None, Instant::now() + self.limits.timeout)).await
     }
 
     /// Waits for a command whose connection is lost. It may be restarting the host's network, so only its timeout or a
@@ -127,6 +132,8 @@ impl HostSession<'_> {
 struct RunningCommand<'a> {
     session: HostSession<'a>,
     channel: Channel<Msg>,
+    /// Messages that were taken from the channel before.
+    early: VecDeque<ChannelMsg>,
     stdout: Capture,
     stderr: Capture,
     /// One for each of [`STREAMS`], until all greetings have come.
@@ -140,12 +147,31 @@ struct RunningCommand<'a> {
     live: HostLog<'a>,
 }
 
-impl RunningCommand<'_> {
-    async fn run(mut self, line: &Line, deadline: Instant) -> HostOutcome {
+impl<'a> RunningCommand<'a> {
+    fn new(session: HostSession<'a>, channel: Channel<Msg>, greets: bool, live: HostLog<'a>) -> Self {
+        Self {
+            session,
+            channel,
+            early: VecDeque::new(),
+            stdout: Capture::with_budget(session.limits.stdout.clone()),
+            stderr: Capture::with_budget(session.limits.stderr.clone()),
+            filters: greets.then(|| STREAMS.map(|_| GreetingFilter::new(session.sweep.proof))),
+            code: None,
+            is_refused: false,
+            is_closed: false,
+            is_stopping: false,
+            live,
+        }
+    }
+
+    /// `line` is `None` if it has been sent already.
+    async fn run(mut self, line: Option<&Line>, deadline: Instant) -> HostOutcome {
         let limits = self.session.limits;
+        let text = line.map_or("", |line| &line.text);
         let run = async {
             // If the connection is lost meanwhile, reading tells.
-            timeout_at(deadline, step::send(&self.channel, line)).await.is_ok() && self.read_output(deadline).await
+            let sent = timeout_at(deadline, OptionFuture::from(line.map(|line| step::send(&self.channel, line)))).await;
+            sent.is_ok() && self.read_output(deadline).await
         };
         let end = tokio::select! {
             biased;
@@ -154,7 +180,7 @@ impl RunningCommand<'_> {
         };
         if end.is_none()
             && self.greetings() == 0
-            && self.filters.iter().flatten().any(|filter| filter.is_rejection_of(&line.text))
+            && self.filters.iter().flatten().any(|filter| filter.is_rejection_of(text))
         {
             return HostOutcome::without_output(CommandEnd::RejectedByShell);
         }
@@ -162,7 +188,7 @@ impl RunningCommand<'_> {
             (Some(end), _) => (end, !self.is_refused && !self.kill().await),
             (None, Some(code)) => (CommandEnd::Exited(code), false),
             (None, None) if self.is_refused => (self.session.lost("The host refused to run the command."), false),
-            (None, None) if line.text.len() > MAX_DROPBEAR_BYTES && !self.session.sweep.proof.is_given() => (
+            (None, None) if text.len() > MAX_DROPBEAR_BYTES && !self.session.sweep.proof.is_given() => (
                 self.session
                     .lost("The connection was lost. The command may be too long for the SSH server: use a script."),
                 true,
@@ -215,7 +241,11 @@ impl RunningCommand<'_> {
         if self.is_closed {
             return false;
         }
-        match self.channel.wait().await {
+        let message = match self.early.pop_front() {
+            Some(message) => Some(message),
+            None => self.channel.wait().await,
+        };
+        match message {
             Some(ChannelMsg::Data { data }) => self.output(OutputType::Stdout, &data),
             Some(ChannelMsg::ExtendedData { data, ext: STDERR }) => self.output(OutputType::Stderr, &data),
             Some(ChannelMsg::ExitStatus { exit_status }) => {

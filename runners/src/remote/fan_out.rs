@@ -5,56 +5,81 @@ use std::sync::atomic::AtomicU64;
 use futures::{StreamExt, stream};
 use tokio_util::sync::CancellationToken;
 
+use super::durable::cleanup::Cleanup;
+use super::durable::dispatch::{DurableHosts, Left};
 use super::exec::ExecLimits;
 use super::host_task::{HostRunner, HostTask};
-use super::outcome::{CommandEnd, ending};
+use super::outcome::{CommandEnd, HostOutcome, ending};
 use super::ssh::Destination;
 use crate::process::CaptureBudget;
 use crate::runner::{Attempt, AttemptOutcome};
 use crate::shell::outcome::OutputForm;
+use crate::stop::StopReason;
 
 /// Runs the task on every host and combines their outcomes.
 pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask) -> AttemptOutcome {
     let options = &run.host.options;
-    let ssh = &options.ssh;
-    let limits = ExecLimits {
+    let limits = &ExecLimits {
         timeout: task.timeout,
         stdout: CaptureBudget::shared(options.output_limit, hosts.len()),
         stderr: CaptureBudget::shared(options.output_limit, hosts.len()),
         stop: CancellationToken::new(),
     };
-    let downloaded = AtomicU64::new(0);
-    let runner = &HostRunner { run, task: &task, limits: &limits, has_labels: hosts.len() > 1, downloaded };
-    let serve =
-        |(at, host): (usize, Destination)| async move { (at, host.key.clone(), Box::pin(runner.run(host)).await) };
-    let concurrency = if task.parallel { ssh.max_parallel.max(1) } else { 1 };
-    let running =
-        stream::iter(hosts.into_iter().enumerate().map(serve)).buffer_unordered(concurrency).collect::<Vec<_>>();
-    tokio::pin!(running);
-    let (mut stop, mut stopped) = (run.stop.clone(), None);
+    let durable_limits = &ExecLimits { stop: CancellationToken::new(), ..limits.clone() };
+    let plain = HostRunner { run, task: &task, limits, has_labels: hosts.len() > 1, downloaded: &AtomicU64::new(0) };
+    let leave = &CancellationToken::new();
+    let cleanup = Cleanup::new(task.removal());
+    let durable = &DurableHosts { durable: HostRunner { limits: durable_limits, ..plain }, plain, leave, cleanup: &cleanup };
+    if task.is_durable {
+        run.live.share(plain.has_labels);
+    }
+    let serve = |(at, host): (usize, Destination)| async move {
+        let key = host.key.clone();
+        let served = if plain.task.is_durable { Box::pin(durable.run(host)).await } else { Ok(Box::pin(plain.run(host)).await) };
+        (at, served.map(|outcome| (key, outcome)))
+    };
+    let concurrency = if task.parallel { options.ssh.max_parallel.max(1) } else { 1 };
+    let mut running = Box::pin(stream::iter(hosts.into_iter().enumerate().map(serve)).buffer_unordered(concurrency).collect::<Vec<_>>());
+    let handover = run.stop.handover();
+    let mut stop = run.stop.clone();
+    let mut stopped = None;
     let mut done = loop {
         tokio::select! {
             biased;
             reason = stop.next() => {
                 stopped = Some(reason);
                 limits.stop.cancel();
+                if reason == StopReason::Cancel { durable_limits.stop.cancel() } else { leave.cancel() }
             }
+            () = handover.requested(), if !leave.is_cancelled() => leave.cancel(),
             done = &mut running => break done,
         }
     };
-    done.sort_by_key(|(at, ..)| *at);
-    let unreached = done.iter().filter(|(.., outcome)| matches!(outcome.end, CommandEnd::Unreachable(_)));
-    let unreached = Vec::from_iter(unreached.map(|(_, key, _)| key.as_str()));
+    drop(running);
+    done.sort_by_key(|(at, _)| *at);
+    let outcomes = match done.into_iter().map(|(_, served)| served).collect() {
+        Ok(outcomes) => outcomes,
+        Err(Left(obstacle)) => return handover.leave(obstacle),
+    };
+    if task.is_durable {
+        handover.after_result(Box::new(cleanup));
+    }
+    let mut ending = combine(run, outcomes).await;
+    // A durable script that has ended just before its node stops keeps its status.
+    if let Some(reason) = stopped.filter(|reason| *reason == StopReason::Cancel || !handover.is_possible()) {
+        ending.status = reason.status();
+    }
+    ending
+}
+
+async fn combine(run: &Attempt<'_>, mut outcomes: Vec<(String, HostOutcome)>) -> AttemptOutcome {
+    let unreached = outcomes.iter().filter(|(_, outcome)| matches!(outcome.end, CommandEnd::Unreachable(_)));
+    let unreached = Vec::from_iter(unreached.map(|(key, _)| key.as_str()));
     let hints = super::selector_hints::find(run, unreached).await;
-    for (_, key, outcome) in &mut done {
+    for (key, outcome) in &mut outcomes {
         if let (CommandEnd::Unreachable(error), Some(hint)) = (&mut outcome.end, hints.get(key)) {
             *error = format!("{}.{hint}", error.trim_end_matches('.'));
         }
     }
-    let outcomes = done.into_iter().map(|(_, key, outcome)| (key, outcome)).collect();
-    let mut ending = ending(outcomes, ssh.allow_partial_failure, OutputForm::of(run));
-    if let Some(reason) = stopped {
-        ending.status = reason.status();
-    }
-    ending
+    ending(outcomes, run.host.options.ssh.allow_partial_failure, OutputForm::of(run))
 }

@@ -31,6 +31,11 @@ impl Proof {
         self.0.is_cancelled()
     }
 
+    /// Records a greeting that the host has given earlier, or to another node.
+    pub fn give(&self) {
+        self.0.cancel();
+    }
+
     pub async fn given(&self) {
         self.0.cancelled().await;
     }
@@ -61,7 +66,7 @@ impl<'a> GreetingFilter<'a> {
         {
             self.held.drain(at..at + GREETING.len());
             self.greetings += 1;
-            self.proof.0.cancel();
+            self.proof.give();
         }
         let awaited: &[&[u8]] = match self.greetings {
             0 => &[GREETING, CSH_GREETING, FISH_ERROR],

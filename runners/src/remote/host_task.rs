@@ -12,14 +12,14 @@ use super::exec::{ExecLimits, HostSession};
 use super::greeting::Proof;
 use super::host_log::HostLog;
 use super::line::Line;
-use super::outcome::{CommandEnd, HostOutcome, unreachable};
+use super::outcome::{CommandEnd, HostFiles, HostOutcome, unreachable};
 use super::record::HostRecord;
 use super::script::Script;
-use super::ssh::{Destination, Reuse};
+use super::ssh::{Connection, Destination, Reuse, Route};
 use super::sudo_call::SudoCall;
 use super::sweep::Sweep;
 use super::upload::{Content, Upload, UploadError};
-use super::workspace::{self, IN_MEMORY, Workspace};
+use super::workspace::{self, IN_MEMORY, Workspace, WorkspacePaths};
 use crate::runner::Attempt;
 
 /// Time after which a host that hasn't greeted is recorded as such.
@@ -33,9 +33,27 @@ pub struct HostTask {
     /// Runs on several hosts at once. Otherwise the hosts follow one another.
     pub parallel: bool,
     pub reuse: Reuse,
+    /// Set if the scripts [outlive the node](super::durable).
+    pub is_durable: bool,
     pub record: HostRecord,
 }
 
+impl HostTask {
+    pub fn is_step(&self) -> bool {
+        self.script.as_ref().is_some_and(Script::is_step)
+    }
+
+    /// Returns the command that removes all files of the attempt from a host.
+    pub fn removal(&self) -> String {
+        Workspace::removal_of_any(self.command.execution, self.script.as_ref())
+    }
+}
+
+pub fn copy_failure(error: &UploadError) -> CommandEnd {
+    CommandEnd::Failed(format!("Failed copying content to remote boxes. {error}"))
+}
+
+#[derive(Clone, Copy)]
 pub struct HostRunner<'a> {
     pub run: &'a Attempt<'a>,
     pub task: &'a HostTask,
@@ -43,10 +61,10 @@ pub struct HostRunner<'a> {
     /// Set if there are several hosts, whose names then mark their output and files.
     pub has_labels: bool,
     /// Size of the files that the hosts have returned.
-    pub downloaded: AtomicU64,
+    pub downloaded: &'a AtomicU64,
 }
 
-impl HostRunner<'_> {
+impl<'a> HostRunner<'a> {
     pub async fn run(&self, Destination { key, route }: Destination) -> HostOutcome {
         let (client, host) = (&self.run.host.ssh, key.as_str());
         let not_reached = |error| HostOutcome::without_output(CommandEnd::Unreachable(error));
@@ -60,27 +78,29 @@ impl HostRunner<'_> {
             Some(Err(error)) => return not_reached(unreachable(host, &error.to_string())),
             None => return HostOutcome::without_output(CommandEnd::Stopped),
         };
-        let (proof, ended) = (&Proof::default(), CancellationToken::new());
-        let sweep = Sweep {
-            client,
-            route: &route,
-            command: &self.task.command,
-            proof,
-            grace: self.run.host.options.kill_grace,
-        };
+        self.run_on(connection, host, self.sweep(&route, &Proof::default())).await
+    }
+
+    pub fn sweep<'b>(&'b self, route: &'b Route, proof: &'b Proof) -> Sweep<'b> {
+        let host = self.run.host;
+        Sweep { client: &host.ssh, route, command: &self.task.command, proof, grace: host.options.kill_grace }
+    }
+
+    pub async fn run_on(&self, connection: Connection, host: &str, sweep: Sweep<'_>) -> HostOutcome {
+        let ended = CancellationToken::new();
         let serve = async {
             let _ends = ended.clone().drop_guard();
             self.serve(HostSession { connection: &connection, host, limits: self.limits, sweep }).await
         };
-        let (outcome, ()) = tokio::join!(serve, self.record_proof(host, proof, &ended));
+        let (outcome, ()) = tokio::join!(serve, self.record_proof(host, sweep.proof, &ended));
         if matches!(outcome.end, CommandEnd::Exited(_)) && outcome.files.error.is_none() {
-            client.keep(connection);
+            sweep.client.keep(connection);
         }
         outcome
     }
 
     /// Keeps a node that takes over from running a forced command again. Other hosts greet at once, and cost no write.
-    async fn record_proof(&self, host: &str, proof: &Proof, ended: &CancellationToken) {
+    pub async fn record_proof(&self, host: &str, proof: &Proof, ended: &CancellationToken) {
         let _ = timeout(GREETING_DELAY, ended.run_until_cancelled(proof.given())).await;
         if !proof.is_given() && !self.task.command.is_raw {
             self.task.record.set_proven(self.run, host, false).await;
@@ -95,38 +115,49 @@ impl HostRunner<'_> {
         if command.is_raw || self.upload(&workspace).is_empty() {
             return self.execute(session, &workspace).await;
         }
-        let sent = self.limits.apply(self.fill_workspace(session, &mut workspace)).await;
-        let has_answered =
-            matches!(sent, Ok(Err(UploadError::Failed(..) | UploadError::Taken(_) | UploadError::NoShell(..))));
-        let failed = |error| CommandEnd::Failed(format!("Failed copying content to remote boxes. {error}"));
-        if let Err(end) = sent.and_then(|sent| sent.map_err(failed)) {
-            let is_proven = session.sweep.proof.is_given();
-            if is_proven && !has_answered {
-                workspace::remove(connection, session.host, &workspace.removal()).await;
-            }
-            // The upload may have started a forced command.
-            return HostOutcome { may_still_run: !is_proven && !has_answered, ..HostOutcome::without_output(end) };
+        if let Err(outcome) = self.send_files(session, &mut workspace).await {
+            return *outcome;
         }
         let mut outcome = self.execute(session, &workspace).await;
         let renewed =
             if connection.is_closed() && !outcome.may_still_run { session.sweep.connect().await } else { None };
         let connection = renewed.as_ref().unwrap_or(connection);
-        let has_ended =
-            matches!(outcome.end, CommandEnd::Exited(_) | CommandEnd::TimedOut(_)) && !outcome.may_still_run;
-        if command.mentions.output_directory && has_ended {
-            let download = Download { run: self.run, label: self.label(session.host), total: &self.downloaded };
-            if let Some(files) = self.limits.stop.run_until_cancelled(download.fetch(connection, &workspace)).await {
-                outcome.files = files;
-                if outcome.files.error.is_none() {
-                    return outcome;
-                }
+        if command.mentions.output_directory
+            && outcome.end.has_files()
+            && !outcome.may_still_run
+            && let Some(files) = self.fetch_files(HostSession { connection, ..session }, &workspace, true).await
+        {
+            outcome.files = files;
+            if outcome.files.error.is_none() {
+                return outcome;
             }
         }
         workspace::remove(connection, session.host, &workspace.removal()).await;
         outcome
     }
 
-    fn workspace(&self, parent: &str) -> Workspace<'_> {
+    /// Creates the workspace on the host. The error is the host's outcome.
+    pub async fn send_files(&self, session: HostSession<'_>, workspace: &mut Workspace<'a>) -> Result<(), Box<HostOutcome>> {
+        let sent = self.limits.apply(self.fill_workspace(session, workspace)).await;
+        let has_answered =
+            matches!(sent, Ok(Err(UploadError::Failed(..) | UploadError::Taken(_) | UploadError::NoShell(..))));
+        let Err(end) = sent.and_then(|sent| sent.map_err(|error| copy_failure(&error))) else { return Ok(()) };
+        let is_proven = session.sweep.proof.is_given();
+        // The script's directory may by now be that of a node which has adopted a durable attempt.
+        if is_proven && !has_answered && !self.task.is_durable {
+            workspace::remove(session.connection, session.host, &workspace.removal()).await;
+        }
+        // The upload may have started a forced command.
+        Err(Box::new(HostOutcome { may_still_run: !is_proven && !has_answered, ..HostOutcome::without_output(end) }))
+    }
+
+    /// Stores the output files, and then `removes` the workspace. Returns `None` if the execution is stopped meanwhile.
+    pub async fn fetch_files(&self, session: HostSession<'_>, workspace: &Workspace<'_>, removes: bool) -> Option<HostFiles> {
+        let download = Download { run: self.run, label: self.label(session.host), total: self.downloaded, removes };
+        self.limits.stop.run_until_cancelled(Box::pin(download.fetch(session.connection, workspace))).await
+    }
+
+    pub fn workspace(&self, parent: &str) -> Workspace<'a> {
         Workspace::new(
             parent,
             self.task.command.execution,
@@ -135,9 +166,14 @@ impl HostRunner<'_> {
         )
     }
 
+    /// Returns the workspace that any node has created earlier.
+    pub fn workspace_at(&self, paths: &WorkspacePaths) -> Workspace<'a> {
+        self.workspace(super::DIRECTORY).at(paths)
+    }
+
     /// Uploads the files to the first directory that takes them, and sets `workspace` to it. Returns the first error if none does.
-    async fn fill_workspace<'a>(
-        &'a self,
+    async fn fill_workspace(
+        &self,
         session: HostSession<'_>,
         workspace: &mut Workspace<'a>,
     ) -> Result<(), UploadError> {
@@ -161,7 +197,7 @@ impl HostRunner<'_> {
         result
     }
 
-    fn upload(&self, workspace: &Workspace<'_>) -> Upload<'_> {
+    pub fn upload(&self, workspace: &Workspace<'_>) -> Upload<'a> {
         let (command, mut upload) = (&self.task.command, Upload::default());
         if let Some((script, directory)) = self.task.script.as_ref().zip(workspace.script_directory()) {
             script.add_to(&mut upload, directory);
@@ -182,7 +218,7 @@ impl HostRunner<'_> {
 
     /// Runs the command. It is sent again, in another form, only if the host has shown that it hasn't begun.
     async fn execute(&self, session: HostSession<'_>, workspace: &Workspace<'_>) -> HostOutcome {
-        let (command, log) = (&self.task.command, || HostLog::new(&self.run.live, self.label(session.host)));
+        let (command, log) = (&self.task.command, || self.log(session.host));
         if command.is_raw {
             return session.execute(&Line::verbatim(command.text.clone()), log()).await;
         }
@@ -199,15 +235,22 @@ impl HostRunner<'_> {
         };
         loop {
             let outcome = session.execute(&command.for_sudo(workspace, call), log()).await;
-            let next = call.after(&outcome, session.connection, workspace);
-            match timeout(self.limits.timeout, next).await {
-                Ok(Some(next)) => call = next,
-                _ => return outcome,
+            if outcome.end != CommandEnd::Exited(1) {
+                return outcome;
+            }
+            let refusal = timeout(self.limits.timeout, call.check(session.connection, workspace)).await;
+            match refusal.ok().flatten().and_then(|refusal| call.next(&refusal, &outcome)) {
+                Some(next) => call = next,
+                None => return outcome,
             }
         }
     }
 
-    fn label<'a>(&self, host: &'a str) -> Option<&'a str> {
+    pub fn log<'b>(&'b self, host: &'b str) -> HostLog<'b> {
+        HostLog::new(&self.run.live, self.label(host))
+    }
+
+    fn label<'b>(&self, host: &'b str) -> Option<&'b str> {
         self.has_labels.then_some(host)
     }
 }

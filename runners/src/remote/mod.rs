@@ -3,9 +3,11 @@
 //! [`ssh`] resolves the hosts and connects to them → [`fan_out`] serves them with limited concurrency, each by the steps
 //! of [`host_task`]: [`upload`] fills a [`workspace`], [`exec`] runs the line from [`command`], [`download`] fetches the
 //! output files → [`outcome`] combines the results. [`sweep`] ends a command, also that of a lost attempt.
+//! [`durable`] runs the same line in a way that outlives the node.
 
 pub mod command;
 pub mod download;
+pub mod durable;
 pub mod exec;
 pub mod fan_out;
 pub mod fish;
@@ -33,7 +35,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use domain::executions::run::adoption;
 use domain::executions::show::host_results::HostResults;
+use model::execution::remote_work::DURABLE_PARAMETER;
 use model::{Action, Object};
 use serde_json::Value;
 
@@ -45,7 +49,7 @@ use command::{Command, Mentions};
 use fan_out::on_hosts;
 use host_task::HostTask;
 use leftovers::stop_on_hosts;
-use record::HostRecord;
+use record::{Content, HostRecord};
 use script::Script;
 use ssh::{Destination, Reuse};
 use workspace::Workspace;
@@ -68,6 +72,12 @@ impl Runner for RemoteShell {
             (destinations(run, &run.parameters.runner, "private_key").await?, &run.parameters.runner);
         let earlier = HostResults::before(run.services, run.execution).await?.succeeded;
         hosts.retain(|host| !earlier.contains_key(&host.key));
+        let is_durable = is_durable(run);
+        run.stop.handover().set_possible(is_durable);
+        let digest = script.as_ref().map(|script| script.digest.clone()).unwrap_or_default();
+        let content = Content { digest, mentions: command.mentions };
+        let record = is_durable.then(|| HostRecord::durable(run, &hosts, content)).transpose()?;
+        command.mentions = record.as_ref().and_then(HostRecord::content).map_or(command.mentions, |content| content.mentions);
         if hosts.is_empty() {
             return Ok(AttemptOutcome::new(model::Status::Succeeded, earlier));
         }
@@ -80,8 +90,11 @@ impl Runner for RemoteShell {
         }
         let timeout = Duration::from_secs(parameters.get("timeout").and_then(Value::as_u64).unwrap_or(TIMEOUT));
         let (parallel, reuse) = (is_parallel(run.action), Reuse::for_attempt(run));
-        let task =
-            HostTask { command, script, timeout, parallel, reuse, record: HostRecord::create(run, &hosts).await? };
+        let record = match record {
+            Some(record) => record,
+            None => HostRecord::create(run, &hosts).await?,
+        };
+        let task = HostTask { command, script, timeout, parallel, reuse, is_durable, record };
         let mut outcome = on_hosts(run, hosts, task).await;
         for (host, result) in earlier {
             outcome.result.insert(&host, result);
@@ -151,6 +164,12 @@ impl RemoteShell {
     }
 }
 
+/// Returns `true` if the attempt's scripts are to outlive the node. One that another node has begun stays so.
+fn is_durable(run: &Attempt<'_>) -> bool {
+    run.execution.is_under_way_elsewhere()
+        || adoption::is_durable(run.services, run.action, run.parameters.runner.get(DURABLE_PARAMETER))
+}
+
 /// Returns the command as its author wrote it. That is empty if a workflow, rule or alias has rendered it.
 fn as_written<'a>(run: &'a Attempt<'_>, line: &'a str) -> &'a str {
     let context = &run.execution.context;
@@ -164,6 +183,7 @@ fn as_written<'a>(run: &'a Attempt<'_>, line: &'a str) -> &'a str {
 fn check_raw(run: &Attempt<'_>, command: &Command) -> Result<(), AttemptError> {
     let uses = [
         ("sudo", command.sudo),
+        (DURABLE_PARAMETER, is_durable(run)),
         ("cwd", command.cwd != DIRECTORY),
         ("env", !command.environment.is_empty()),
         ("files", !run.files.inputs().is_empty() || command.mentions.output_directory),
@@ -227,9 +247,16 @@ async fn read_script(run: &Attempt<'_>) -> Result<Script, AttemptError> {
     if let Some(step) = StepScript::of(run.action) {
         return Ok(Script::of_step(&step));
     }
-    let file = run.entry_file(&run.pack_directory().await?)?;
     let parent = text(&run.parameters.runner, "dir").map(|dir| dir.trim_end_matches('/').to_owned());
     let parent = parent.filter(|parent| parent != DIRECTORY);
+    match read_files(run, parent.clone()).await {
+        Err(_) if run.execution.is_under_way_elsewhere() => Ok(Script::missing(parent)),
+        read => read,
+    }
+}
+
+async fn read_files(run: &Attempt<'_>, parent: Option<String>) -> Result<Script, AttemptError> {
+    let file = run.entry_file(&run.pack_directory().await?)?;
     let collected = tokio::task::spawn_blocking(move || {
         Script::collect(&file, parent).map_err(|error| AttemptError(format!("{}: {error}", file.display())))
     });

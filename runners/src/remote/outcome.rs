@@ -26,6 +26,15 @@ pub enum CommandEnd {
     Unreachable(String),
     /// The connection was lost, the host refused to run the command, or files could not be written to it.
     Failed(String),
+    /// The command was started, and its result can't be learned any more.
+    Abandoned(String),
+}
+
+impl CommandEnd {
+    /// Returns `true` if the command's output files are fetched.
+    pub const fn has_files(&self) -> bool {
+        matches!(self, Self::Exited(_) | Self::TimedOut(_))
+    }
 }
 
 /// Describes why a host could not be reached.
@@ -41,6 +50,8 @@ pub struct HostOutcome {
     /// Set if the command was sent, and its end isn't confirmed.
     pub may_still_run: bool,
     pub files: HostFiles,
+    /// The reason why a command that was to outlive its node has run in the plain way.
+    pub not_durable: Option<&'static str>,
 }
 
 /// The entries of a host's output directory, by name.
@@ -55,7 +66,7 @@ pub struct HostFiles {
 
 impl HostOutcome {
     pub fn without_output(end: CommandEnd) -> Self {
-        Self { end, stdout: String::new(), stderr: String::new(), may_still_run: false, files: HostFiles::default() }
+        Self { end, stdout: String::new(), stderr: String::new(), may_still_run: false, files: HostFiles::default(), not_durable: None }
     }
 
     pub fn succeeded(&self) -> bool {
@@ -77,7 +88,7 @@ impl HostOutcome {
                 (CONNECTION_CODE, false, Some("The login shell rejected the command.".to_owned()))
             }
             CommandEnd::Unreachable(error) => (CONNECTION_CODE, false, Some(format!("Connection error. {error}"))),
-            CommandEnd::Failed(error) => (CONNECTION_CODE, false, Some(error)),
+            CommandEnd::Failed(error) | CommandEnd::Abandoned(error) => (CONNECTION_CODE, false, Some(error)),
         };
         let mut value = shell_result(succeeded, code, form.apply(self.stdout), form.apply(self.stderr));
         if !self.files.stored.is_empty() {
@@ -85,6 +96,9 @@ impl HostOutcome {
         }
         if !self.files.skipped.is_empty() {
             value.insert("skipped_files".to_owned(), json!(self.files.skipped).into());
+        }
+        if let Some(reason) = self.not_durable {
+            value.insert("not_durable".to_owned(), reason.into());
         }
         if let Some(mut error) = error {
             if self.may_still_run {
@@ -108,6 +122,8 @@ pub fn ending(hosts: Vec<(String, HostOutcome)>, allow_partial_failure: bool, fo
     let succeeded = hosts.iter().filter(|(_, outcome)| outcome.succeeded()).count();
     let status = if succeeded == hosts.len() || (allow_partial_failure && succeeded > 0) {
         Status::Succeeded
+    } else if hosts.iter().any(|(_, outcome)| matches!(outcome.end, CommandEnd::Abandoned(_))) {
+        Status::Abandoned
     } else {
         // As in StackStorm, only the hosts up to the first failure count, or all hosts if partial failure is allowed.
         // If each of these timed out, so did the execution.

@@ -2,11 +2,15 @@
 
 use std::path::Path;
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
+use ring::digest::{Context, SHA256};
 
 use super::command::Mentions;
 use super::upload::{Content, Upload};
 use crate::blocking_read;
+use crate::shell::args::quote;
 use crate::shell::step_script::StepScript;
 
 /// Maximum size of a script with its libraries, which are held in memory.
@@ -21,6 +25,9 @@ pub struct Script {
     /// The script, and then its libraries.
     files: Vec<File>,
     pub mentions: Mentions,
+    /// Tells a node that adopts the attempt whether its pack has the same files. It is empty for a step, which can't change.
+    pub digest: String,
+    is_step: bool,
 }
 
 struct File {
@@ -36,21 +43,28 @@ impl Script {
         let name = script.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let script_file = File { path: name, bytes: blocking_read::read(script, MAX_UPLOAD_BYTES)?.into() };
         let mut left = MAX_UPLOAD_BYTES.saturating_sub(script_file.bytes.len() as u64);
-        let mut collected =
-            Self { parent, directories: Vec::new(), files: vec![script_file], mentions: Mentions::default() };
+        let mut collected = Self { files: vec![script_file], ..Self::missing(parent) };
         if let Some(library) = script.parent().map(|parent| parent.join("lib")).filter(|path| path.is_dir()) {
             collected.add(&library, "lib", &mut left)?;
         }
         collected.mentions = Mentions::find(collected.files.iter().map(|file| &file.bytes[..]));
+        collected.digest = digest(&collected.files);
         Ok(collected)
+    }
+
+    /// Stands in for a script that has been started, and is no longer in its pack.
+    pub fn missing(parent: Option<String>) -> Self {
+        let digest = digest(&[]);
+        Self { parent, directories: Vec::new(), files: Vec::new(), mentions: Mentions::default(), digest, is_step: false }
     }
 
     pub fn of_step(step: &StepScript) -> Self {
         let file = |path: String, text: String| File { path, bytes: text.into() };
         // The script stays as it is, so that errors have its line numbers.
-        let launcher = format!("#!/bin/sh\nexec {} \"${{0%/*}}/{}\"\n", step.interpreter(), StepScript::FILE);
+        let launcher = format!("exec {} \"${{0%/*}}/{}\"\n", step.interpreter(), StepScript::FILE);
         let files = vec![file("start".to_owned(), launcher), file(StepScript::FILE.to_owned(), step.text.clone())];
-        Self { parent: None, directories: Vec::new(), files, mentions: Mentions::find([step.text.as_bytes()]) }
+        let mentions = Mentions::find([step.text.as_bytes()]);
+        Self { parent: None, directories: Vec::new(), files, mentions, digest: String::new(), is_step: true }
     }
 
     /// Adds a directory. Links to files are followed; links to directories are not, because they may form a loop.
@@ -82,15 +96,38 @@ impl Script {
         self.files.first().map_or("", |file| file.path.as_str())
     }
 
+    pub const fn is_step(&self) -> bool {
+        self.is_step
+    }
+
+    /// Returns the quoted words that start the script. A step is only read, so it also works on a `noexec` mount.
+    pub fn call(&self, directory: &str) -> String {
+        let path = quote(&format!("{directory}/{}", self.name()));
+        if self.is_step { format!("/bin/sh {path}") } else { path }
+    }
+
     pub fn add_to(&self, upload: &mut Upload<'_>, directory: &str) {
         let path = |relative: &str| format!("{directory}/{relative}");
         self.directories.iter().for_each(|directory| upload.add_directory(&path(directory)));
         self.files.iter().for_each(|file| upload.add_file(&path(&file.path), Content::Bytes(file.bytes.clone())));
-        upload.set_mode("744", &[path(self.name())]);
-        upload.require_executable(&path(self.name()));
+        if !self.is_step {
+            upload.set_mode("744", &[path(self.name())]);
+            upload.require_executable(&path(self.name()));
+        }
         // Library scripts may call each other. StackStorm makes all files of a pack executable on installation.
         upload.set_mode("755", &Vec::from_iter(self.files.iter().skip(1).map(|file| path(&file.path))));
     }
+}
+
+fn digest(files: &[File]) -> String {
+    let mut files = Vec::from_iter(files);
+    files.sort_by_key(|file| &file.path);
+    let mut context = Context::new(&SHA256);
+    for file in files {
+        context.update(format!("{} {}\0", file.bytes.len(), file.path).as_bytes());
+        context.update(&file.bytes);
+    }
+    BASE64_STANDARD.encode(context.finish())
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The way in which sudo is called. If it refuses the default, the host gets the command again in another way.
 
-use super::outcome::{CommandEnd, HostOutcome};
+use super::outcome::HostOutcome;
 use super::ssh::Connection;
 use super::step;
 use super::workspace::Workspace;
@@ -20,21 +20,17 @@ impl SudoCall {
         if self.resets_environment { "" } else { "$(grep -qs sudo-rs \"$(command -v sudo)\" || echo -E)" }
     }
 
-    /// Returns the call to try after this one has had an outcome; `None` unless sudo has refused it.
-    pub async fn after(
-        self,
-        outcome: &HostOutcome,
-        connection: &Connection,
-        workspace: &Workspace<'_>,
-    ) -> Option<Self> {
-        if outcome.end != CommandEnd::Exited(1) {
-            return None;
-        }
+    /// For a command that has exited with 1: returns sudo's answer to this call, unless the command has begun.
+    pub async fn check(self, connection: &Connection, workspace: &Workspace<'_>) -> Option<String> {
         // A command that has begun has removed the file. The first message may have been in any language.
         let (file, option) = (workspace.environment(), self.environment_option());
         let check = format!("test -f {file} || exit; LC_ALL=C sudo -n {option} -- bash -c :; true");
-        let answer = step::run(connection, &check).await.filter(|answer| answer.code == Some(0))?;
-        let says = |text| [&answer.stderr, &outcome.stdout, &outcome.stderr].iter().any(|output| output.contains(text));
+        step::run(connection, &check).await.filter(|answer| answer.code == Some(0)).map(|answer| answer.stderr)
+    }
+
+    /// Returns the call to try after sudo has refused this one; `None` if no other would fare better.
+    pub fn next(self, refusal: &str, outcome: &HostOutcome) -> Option<Self> {
+        let says = |text| [refusal, &outcome.stdout, &outcome.stderr].iter().any(|output| output.contains(text));
         if !self.resets_environment && says("preserve the environment") {
             return Some(Self { resets_environment: true, ..self });
         }

@@ -47,6 +47,16 @@ pub enum Mode {
 /// Returns a script for `sh` that succeeds once no marked process is left. These are the ones with the variable in their
 /// environment or as a [label](super::command), their descendants and their sessions.
 pub fn script(variable: &str, value: &str, purpose: Purpose, mode: Mode) -> String {
+    format!("{}\n{}", arguments(variable, value, purpose, mode), code())
+}
+
+/// Returns the part of a [`script`] that is always the same.
+pub fn code() -> String {
+    Vec::from_iter(include_str!("sweep.sh").lines().map(str::trim).filter(|line| !line.starts_with('#'))).join("\n")
+}
+
+/// Returns the first command of a [`script`].
+pub fn arguments(variable: &str, value: &str, purpose: Purpose, mode: Mode) -> String {
     let (purpose, time) = match purpose {
         Purpose::End(grace) => ("end", grace),
         Purpose::Watch(time) => ("watch", time),
@@ -56,9 +66,7 @@ pub fn script(variable: &str, value: &str, purpose: Purpose, mode: Mode) -> Stri
         Mode::Final => "final",
         Mode::WithoutRoot => "without-root",
     };
-    let code = include_str!("sweep.sh").lines().map(str::trim).filter(|line| !line.starts_with('#'));
-    let (code, hundredths) = (Vec::from_iter(code).join("\n"), time.as_millis() / 10);
-    format!("set -- {} {hundredths} {mode} {variable} {purpose}\n{code}", quote(value))
+    format!("set -- {} {} {mode} {variable} {purpose}", quote(value), time.as_millis() / 10)
 }
 
 /// The means to end a command on one host.
@@ -124,7 +132,7 @@ impl Sweep<'_> {
 
     /// Returns the script's exit code; `None` if the connection can't be used.
     async fn run_on(&self, connection: &Connection, purpose: Purpose) -> Option<u32> {
-        let text = |mode| script("ST2_ACTION_EXECUTION_ID", &self.command.execution.to_string(), purpose, mode);
+        let text = |mode| script(Command::MARK, &self.command.execution.to_string(), purpose, mode);
         // Hosts report users who try sudo without the right to it, so it's only used after the command has used it.
         if !self.command.may_use_sudo() {
             let code = self.exit_code(connection, Line::script(&text(Mode::First))).await?;

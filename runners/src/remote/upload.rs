@@ -19,6 +19,8 @@ use crate::shell::args::quote;
 pub(super) const BLOCK_BYTES: u64 = 64 * 1024;
 /// Number of paths that one call of `chmod` gets.
 const MAX_ARGUMENTS: usize = 100;
+/// Size up to which files can be part of a program, which a shell reads byte by byte.
+const MAX_INLINE_BYTES: u64 = 32 * 1024;
 /// Exit code for a script's directory that can't be created.
 const TAKEN: u32 = 75;
 
@@ -49,47 +51,86 @@ pub enum UploadError {
 /// Files and directories that only the login user can reach.
 #[derive(Default)]
 pub struct Upload<'a> {
-    commands: Vec<String>,
-    contents: Vec<Content<'a>>,
+    parts: Vec<Part<'a>>,
     pub size: u64,
+}
+
+enum Part<'a> {
+    Command(String),
+    /// The quoted path of a file, and its content.
+    File(String, Content<'a>),
+}
+
+impl Content<'_> {
+    const fn size(&self) -> u64 {
+        match self {
+            Self::Bytes(bytes) => bytes.len() as u64,
+            Self::File(_, size) => *size,
+        }
+    }
+
+    /// Returns the content if a shell's word can hold it.
+    fn text(&self) -> Option<&str> {
+        let Self::Bytes(bytes) = self else { return None };
+        str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'))
+    }
 }
 
 impl<'a> Upload<'a> {
     pub const fn is_empty(&self) -> bool {
-        self.commands.is_empty()
+        self.parts.is_empty()
     }
 
     pub fn add_directory(&mut self, path: &str) {
-        self.commands.push(format!("mkdir -p -- {}", quote(path)));
+        self.parts.push(Part::Command(format!("mkdir -p -- {}", quote(path))));
     }
 
     pub fn add_file(&mut self, path: &str, content: Content<'a>) {
-        let size = match &content {
-            Content::Bytes(bytes) => bytes.len() as u64,
-            Content::File(_, size) => *size,
-        };
-        let path = quote(path);
-        self.commands.push(format!(": >{path}"));
-        for (block, count) in [(BLOCK_BYTES, size / BLOCK_BYTES), (size % BLOCK_BYTES, 1)] {
-            if block * count > 0 {
-                self.commands.push(format!("take {block} {count} {path}"));
-            }
-        }
-        self.size += size;
-        self.contents.push(content);
+        self.size += content.size();
+        self.parts.push(Part::File(quote(path), content));
     }
 
     pub fn set_mode(&mut self, mode: &str, paths: &[String]) {
         for paths in paths.chunks(MAX_ARGUMENTS) {
             let paths = Vec::from_iter(paths.iter().map(|path| quote(path)));
-            self.commands.push(format!("chmod -- {mode} {}", paths.join(" ")));
+            self.parts.push(Part::Command(format!("chmod -- {mode} {}", paths.join(" "))));
         }
     }
 
     /// Makes the upload fail on a file system that is mounted with `noexec`.
     pub fn require_executable(&mut self, path: &str) {
         let path = quote(path);
-        self.commands.push(format!("[ -x {path} ] || {{ echo {path}: Permission denied by noexec >&2; exit 126; }}"));
+        let check = format!("[ -x {path} ] || {{ echo {path}: Permission denied by noexec >&2; exit 126; }}");
+        self.parts.push(Part::Command(check));
+    }
+
+    /// Returns commands that have the same effect as [`Self::send`]; `None` unless all files are short texts.
+    pub fn as_commands(&self, workspace: &Workspace<'_>) -> Option<String> {
+        if self.is_empty() || self.size > MAX_INLINE_BYTES {
+            return self.is_empty().then(String::new);
+        }
+        let commands = self.parts.iter().map(|part| match part {
+            Part::Command(command) => Some(command.clone()),
+            Part::File(path, content) => Some(format!("printf %s {} >{path}", quote(content.text()?))),
+        });
+        Some(creation(workspace) + &commands.collect::<Option<Vec<_>>>()?.join("\n"))
+    }
+
+    /// Returns the commands that take the contents apart.
+    fn commands(&self) -> String {
+        let mut commands = Vec::new();
+        for part in &self.parts {
+            match part {
+                Part::Command(command) => commands.push(command.clone()),
+                Part::File(path, content) => {
+                    commands.push(format!(": >{path}"));
+                    let pieces = [(BLOCK_BYTES, content.size() / BLOCK_BYTES), (content.size() % BLOCK_BYTES, 1)];
+                    let pieces = pieces.into_iter().filter(|(block, count)| block * count > 0);
+                    commands.extend(pieces.map(|(block, count)| format!("take {block} {count} {path}")));
+                }
+            }
+        }
+        commands.join("\n")
     }
 
     /// Creates the workspace with all files. If the host reports a failure, it has removed them. The caller sets the deadline.
@@ -99,15 +140,13 @@ impl<'a> Upload<'a> {
         workspace: &Workspace<'_>,
         proof: &Proof,
     ) -> Result<(), UploadError> {
-        let (commands, directory, removal) = (self.commands.join("\n"), &workspace.directory, workspace.removal());
-        let claim = workspace.script_directory().map(quote).map_or_else(String::new, |path| {
-            format!(r#"own={path}; mkdir -p -- "${{own%/*}}/"; mkdir -- "$own" || exit {TAKEN}; "#)
-        });
+        let commands = self.commands();
         let line = Line::script(&format!(
-            "set -e; umask 077; {claim}undo() {{ [ $? = 0 ] || {removal}; }}; trap undo EXIT; \
-             mkdir {directory}; all={directory}/upload; cat >$all; exec <$all; rm $all; \
+            "{}all={}/upload; cat >$all; exec <$all; rm $all; \
              take() {{ log=$(dd bs=$1 count=$2 2>&1 >>\"$3\") || {{ echo \"$log\" >&2; exit 1; }}; }}; \
              commands=$(dd bs={} count=1 2>/dev/null); eval \"$commands\"",
+            creation(workspace),
+            workspace.directory,
             commands.len()
         ));
         let (mut reader, writer) = connection.open_session().await?.split();
@@ -129,12 +168,22 @@ impl<'a> Upload<'a> {
 
     async fn write(&self, channel: &ChannelWriteHalf<Msg>, commands: String) -> Result<(), russh::Error> {
         channel.data_bytes(commands).await?;
-        for content in &self.contents {
-            match content {
-                Content::Bytes(bytes) => channel.data_bytes(bytes.clone()).await?,
-                Content::File(path, _) => channel.data(tokio::fs::File::open(path).await?).await?,
+        for part in &self.parts {
+            match part {
+                Part::Command(_) => {}
+                Part::File(_, Content::Bytes(bytes)) => channel.data_bytes(bytes.clone()).await?,
+                Part::File(_, Content::File(path, _)) => channel.data(tokio::fs::File::open(path).await?).await?,
             }
         }
         channel.eof().await
     }
+}
+
+/// Returns the commands that create the workspace, and remove it again if a later command fails.
+fn creation(workspace: &Workspace<'_>) -> String {
+    let claim = workspace.script_directory().map(quote).map_or_else(String::new, |path| {
+        format!(r#"own={path}; mkdir -p -- "${{own%/*}}/"; mkdir -- "$own" || exit {TAKEN}; "#)
+    });
+    let removal = workspace.removal();
+    format!("set -e; umask 077; {claim}undo() {{ [ $? = 0 ] || {removal}; }}; trap undo EXIT; mkdir {}; ", workspace.directory)
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use model::Id;
+use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use super::script::Script;
@@ -22,16 +23,37 @@ pub struct Workspace<'a> {
     pub directory: String,
     /// Stands for the directory of the input files in the parameters, which are rendered once for all hosts.
     placeholder: Option<&'a str>,
-    /// The script's directory, which has the same name as with StackStorm, and its file's name.
-    script: Option<(String, &'a str)>,
+    /// The script's directory, which has the same name as with StackStorm, and the script.
+    script: Option<(String, &'a Script)>,
+}
+
+/// The parts of a [`Workspace`] that another node can't derive.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct WorkspacePaths {
+    directory: String,
+    script_directory: Option<String>,
 }
 
 impl<'a> Workspace<'a> {
     pub fn new(parent: &str, execution: Id, placeholder: Option<&'a str>, script: Option<&'a Script>) -> Self {
-        let directory = format!("{parent}/.st2-{execution}-{:016x}", rand::random::<u64>());
+        let directory = format!("{parent}/{}", Self::unique_name(execution));
         let script =
-            script.map(|script| (format!("{}/{execution}", script.parent.as_deref().unwrap_or(parent)), script.name()));
+            script.map(|script| (format!("{}/{execution}", script.parent.as_deref().unwrap_or(parent)), script));
         Self { directory, placeholder, script }
+    }
+
+    /// Returns an unpredictable name that [`Self::removal_of_any`] covers, also with a suffix.
+    pub fn unique_name(execution: Id) -> String {
+        format!(".st2-{execution}-{:016x}", rand::random::<u64>())
+    }
+
+    pub fn paths(&self) -> WorkspacePaths {
+        WorkspacePaths { directory: self.directory.clone(), script_directory: self.script_directory().map(str::to_owned) }
+    }
+
+    pub fn at(self, paths: &WorkspacePaths) -> Self {
+        let script = paths.script_directory.clone().zip(self.script.map(|(_, script)| script));
+        Self { directory: paths.directory.clone(), script, placeholder: self.placeholder }
     }
 
     /// Returns the directories in which to try to create a workspace.
@@ -52,8 +74,9 @@ impl<'a> Workspace<'a> {
         self.script.as_ref().map(|(directory, _)| directory.as_str())
     }
 
-    pub fn script(&self) -> Option<String> {
-        self.script.as_ref().map(|(directory, name)| format!("{directory}/{name}"))
+    /// Returns the quoted words that start the script.
+    pub fn script_call(&self) -> Option<String> {
+        self.script.as_ref().map(|(directory, script)| script.call(directory))
     }
 
     pub fn input(&self) -> String {
@@ -78,7 +101,7 @@ impl<'a> Workspace<'a> {
         format!("rm -rf -- {} {}", self.directory, self.script_directory().map(quote).unwrap_or_default())
     }
 
-    /// Returns the command that removes the files of a lost attempt, wherever they are.
+    /// Returns the command that removes the files of an attempt, wherever they are.
     pub fn removal_of_any(execution: Id, script: Option<&Script>) -> String {
         let mut paths = Vec::from_iter(Self::parents(script).map(|parent| format!("{parent}/.st2-{execution}-*")));
         if let Some(script) = script {

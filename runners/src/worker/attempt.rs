@@ -25,7 +25,7 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use super::claims::{claim, claim_and_finish, claim_offer};
 use super::external_secrets::{PrefetchOutcome, prefetch, redact};
-use super::{Shared, later_check, lost_attempt};
+use super::{Shared, adoption, later_check, lost_attempt};
 use crate::attempt_files::{self, AttemptFiles};
 use crate::live_output::LiveOutput;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
@@ -234,10 +234,11 @@ async fn run_and_finish(
     prefetched: PrefetchOutcome,
     stop: StopReceiver,
 ) {
-    let services = &shared.services;
     shared.running.record_claim(claimed);
+    adoption::begin(shared, claimed, &stop);
     let secrets = Arc::<Mutex<SecretTexts>>::default();
     let attempt = async {
+        Box::pin(adoption::require_startable(shared, claimed, &stop)).await?;
         let external = prefetched.into_secrets(shared, claimed, &stop).await?;
         let outcome = attempt(shared, claimed, &external, stop.clone(), &secrets).await;
         redact(&external, outcome).await
@@ -247,6 +248,9 @@ async fn run_and_finish(
         Ok(Ok(ending)) => ending,
         Ok(Err(AttemptError(error))) if claimed.lost_node().is_some() => {
             lost_attempt::outcome(claimed, &claimed.unconfirmed_hosts(), Some(&error))
+        }
+        Ok(Err(AttemptError(error))) if claimed.adoptable && claimed.is_under_way_elsewhere() => {
+            adoption::after_error(shared, claimed, &stop, &error)
         }
         // The next poll is planned already.
         Ok(Err(AttemptError(error))) if claimed.external.is_some() => {
@@ -258,28 +262,48 @@ async fn run_and_finish(
             AttemptOutcome::failed("internal error in the runner; see the node's log")
         }
     };
+    if let Some(departure) = stop.handover().take_departure() {
+        return Box::pin(adoption::leave(shared, claimed, &stop, departure)).await;
+    }
     if ending.status == Status::Running && claimed.external.is_some() {
         return;
     }
     if ending.status == Status::Abandoned && stop.reason() == Some(StopReason::Shutdown) {
         explain_shutdown(&mut ending.result, &shared.host.options.hostname);
     }
-    let (secrets, external) = (secrets.lock().clone(), ending.external);
+    let secrets = secrets.lock().clone();
+    store_outcome(shared, claimed, &stop, ending, &secrets).await;
+}
+
+async fn store_outcome(
+    shared: &Shared,
+    claimed: &Versioned<Execution>,
+    stop: &StopReceiver,
+    ending: AttemptOutcome,
+    secrets: &SecretTexts,
+) {
+    let services = &shared.services;
+    let external = ending.external;
     let outcome = Outcome { status: ending.status, result: ending.result, context: ending.context };
-    let stored = until_store_answers(&stop, || async {
+    let stored = until_store_answers(stop, || async {
         match outcome.status {
             Status::Running => match &external {
                 Some(reference) => executions::hand_over(services, claimed, reference).await,
                 None => executions::detach_from_runner(services, claimed).await,
             },
             Status::Pending => inquiry::mark_pending(services, claimed, outcome.result.to_value()).await,
-            _ => executions::finish_masking(services, claimed, outcome.clone(), &secrets).await,
+            _ => executions::finish_masking(services, claimed, outcome.clone(), secrets).await,
         }
     });
     match stored.await {
         // Recovery decides about the executions of an ended session; the store would reject this result.
         None => tracing::warn!("the session ended during the run"),
-        Some(Ok(stored)) => tracing::debug!(status = %stored.status, "finished"),
+        Some(Ok(stored)) => {
+            tracing::debug!(status = %stored.status, "finished");
+            if let Some(work) = stop.handover().take_after_result() {
+                work.run(&shared.host).await;
+            }
+        }
         Some(Err(DomainError::Superseded(reason))) => tracing::info!(%reason, "the outcome was refused"),
         Some(Err(error)) => {
             tracing::error!(%error, "the outcome can't be stored");
@@ -317,7 +341,7 @@ pub(super) async fn attempt(
     let plan =
         until_store_answers(&stop, || Plan::of_execution(&shared.services, claimed)).await.ok_or_else(lost)??;
     let Plan { action, runner, .. } = &*plan;
-    if !runner.enabled {
+    if !(runner.enabled || (claimed.adoptable && claimed.is_under_way_elsewhere())) {
         let text = format!("Runner \"{}\" has been disabled by the administrator.", runner.name);
         return Err(AttemptError(text));
     }
@@ -333,13 +357,16 @@ pub(super) async fn attempt(
     }
     secrets.lock().extend(&external.texts());
     secrets.lock().extend(&decrypted);
+    stop.handover().secrets.lock().extend(&decrypted);
     secrets.lock().extend(&ExecutionSecrets::open(&shared.services, claimed)?.texts);
     secrets.lock().extend(&plan.secrets_in(&parameters));
     for given in [&parameters.runner, &parameters.action] {
         secrets.lock().extend(&http_credentials::in_request(&plan, claimed.behavior, given));
     }
-    if let Some(reason) = stop.reason().filter(|_| claimed.external.is_none()) {
-        return Ok(AttemptOutcome::new(reason.status(), Value::Null));
+    match stop.reason().filter(|_| !claimed.is_under_way_elsewhere()) {
+        Some(StopReason::Shutdown) if claimed.adoptable => return Ok(stop.handover().leave(None)),
+        Some(reason) => return Ok(AttemptOutcome::new(reason.status(), Value::Null)),
+        None => {}
     }
     let Some(runner) = shared.registry.get(&action.reference, &runner.name) else {
         return Err(AttemptError(format!(
@@ -373,6 +400,10 @@ pub(super) async fn attempt(
         Some(_) if claimed.lost_node().is_some() => Ok(lost_attempt::stop(&**runner, &mut run).await),
         Some(work) => ask_outside_system(&**runner, &run, &work.reference).await,
     };
+    // The next node reads the output again, and an unfinished line may be the beginning of a secret.
+    if run.stop.handover().is_left() {
+        return Ok(AttemptOutcome::new(Status::Running, Value::Null));
+    }
     run.live.finish().await;
     let ending = ended?;
     secrets.lock().extend(&plan.secrets_in_result(&ending.result));

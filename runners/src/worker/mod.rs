@@ -1,5 +1,6 @@
 //! The runner role: takes executions from the run queue, claims and runs them, and stores their outcomes.
 
+mod adoption;
 mod attempt;
 mod claims;
 mod external_secrets;
@@ -45,6 +46,9 @@ const MAX_POLLS: usize = 50;
 /// Time that stopped attempts have to end, in addition to the grace period between SIGTERM and SIGKILL.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
 
+/// Interval at which a stopping node looks for attempts to hand over.
+const HANDOVER_INTERVAL: Duration = Duration::from_millis(100);
+
 /// Runs actions on this node.
 pub struct Worker {
     shared: Arc<Shared>,
@@ -69,8 +73,15 @@ impl RunnerLoad {
         self.running.count()
     }
 
+    /// Returns the number of running actions that would end with the node. The others are handed over when it stops.
+    pub fn bound(&self) -> usize {
+        self.running.count_bound()
+    }
+
+    /// Returns the claimed actions among these, oldest first.
     pub fn actions(&self) -> Vec<RunningAction> {
-        self.running.actions()
+        let durable = self.running.durable();
+        self.running.actions().into_iter().filter(|action| !durable.contains(&action.id)).collect()
     }
 
     /// Keeps new actions from starting, or lets them start again. Any that starts despite it counts as running already.
@@ -135,7 +146,8 @@ impl Worker {
         self.shared.host.groups.unenforced()
     }
 
-    /// Runs actions until `cancel`. Then it waits up to `drain_limit` for running attempts, and abandons the rest.
+    /// Runs actions until `cancel`. Then it hands over durable attempts, waits up to `drain_limit` for the others, and
+    /// abandons the rest.
     ///
     /// Returns early only if the bus is closed.
     pub fn run(self, cancel: CancellationToken) -> BoxFuture<'static, Result<(), BusError>> {
@@ -208,12 +220,21 @@ impl Worker {
 
     async fn drain(&self, tasks: &mut JoinSet<()>) {
         let options = &self.shared.host.options;
-        if let running @ 1.. = self.shared.running.count() {
+        if let running @ 1.. = self.shared.running.count_bound() {
             tracing::info!(running, timeout = ?options.drain_limit, "waiting for running actions");
         }
         let all_ended = async |tasks: &mut JoinSet<()>| while tasks.join_next().await.is_some() {};
-        if tokio::time::timeout(options.drain_limit, all_ended(tasks)).await.is_ok() {
-            return;
+        // An attempt that is being claimed turns out to be durable only afterwards.
+        let hand_over = async {
+            loop {
+                self.shared.running.hand_over_durable();
+                tokio::time::sleep(HANDOVER_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            () = all_ended(tasks) => return,
+            _ = tokio::time::timeout(options.drain_limit, hand_over) => {}
         }
         tracing::warn!(left = tasks.len(), "abandoning actions that are still running");
         for action in self.shared.running.actions() {

@@ -1,6 +1,7 @@
 //! Registry of the executions that run on this node, used to stop them.
 
 use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
 
 use bus::Source;
 use domain::cluster::jobs::source_of;
@@ -8,11 +9,13 @@ use model::{Execution, Id};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use crate::handover::Handover;
 use crate::stop::{StopReason, StopReceiver, StopSender};
 
 #[derive(Debug)]
 struct ActiveAttempt {
     stopper: StopSender,
+    handover: Arc<Handover>,
     session: u64,
     /// `None` until it is claimed.
     action: Option<RunningAction>,
@@ -46,7 +49,7 @@ impl ActiveAttempts {
         match self.entries.lock().entry(id) {
             std::collections::hash_map::Entry::Occupied(entry) => Err(entry.get().session),
             std::collections::hash_map::Entry::Vacant(entry) => {
-                entry.insert(ActiveAttempt { stopper, session, action: None });
+                entry.insert(ActiveAttempt { stopper, handover: stop.handover().clone(), session, action: None });
                 metrics::gauge!("squall_executions_running").increment(1.0);
                 Ok((Registration { running: self, id }, stop))
             }
@@ -65,6 +68,20 @@ impl ActiveAttempts {
         let mut actions = Vec::from_iter(self.entries.lock().values().filter_map(|entry| entry.action.clone()));
         actions.sort_by_key(|action| action.started);
         actions
+    }
+
+    /// Returns the executions that lose nothing when this node stops.
+    pub fn durable(&self) -> BTreeSet<Id> {
+        self.entries.lock().iter().filter(|(_, entry)| entry.handover.is_possible()).map(|(id, _)| *id).collect()
+    }
+
+    /// Returns the number of executions that would end with this node.
+    pub fn count_bound(&self) -> usize {
+        self.entries.lock().values().filter(|entry| !entry.handover.is_possible()).count()
+    }
+
+    pub fn hand_over_durable(&self) {
+        self.entries.lock().values().for_each(|entry| entry.handover.request());
     }
 
     pub fn stop(&self, id: Id, reason: StopReason) {

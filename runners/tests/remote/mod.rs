@@ -1,6 +1,7 @@
 //! The remote runners with Debian's sshd on loopback.
 
 mod access;
+mod durable;
 mod logins;
 mod many_hosts;
 mod proxies;
@@ -26,16 +27,20 @@ use test_support::sshd::{Sshd, keygen, output};
 /// Starts a pool with the action `core.remote`. The file of known hosts is in the sshd's directory.
 pub async fn bed(sshd: &Sshd, adjust: impl FnOnce(&mut RunnerOptions)) -> Bed {
     let bed = Bed::with(Settings::default(), |options| {
-        options.ssh.agent = None;
-        options.ssh.user = sshd.user.clone();
-        options.ssh.key_file = Some(sshd.key());
-        options.ssh.known_hosts = Some(sshd.at("known_hosts"));
-        options.ssh.connect_timeout = ConfigDuration::secs(20);
+        log_in_to(sshd, options);
         adjust(options);
     })
     .await;
     bed.add_action("core.remote", "remote-shell-cmd", "", json!({})).await;
     bed
+}
+
+fn log_in_to(sshd: &Sshd, options: &mut RunnerOptions) {
+    options.ssh.agent = None;
+    options.ssh.user = sshd.user.clone();
+    options.ssh.key_file = Some(sshd.key());
+    options.ssh.known_hosts = Some(sshd.at("known_hosts"));
+    options.ssh.connect_timeout = ConfigDuration::secs(20);
 }
 
 fn here(sshd: &Sshd) -> String {

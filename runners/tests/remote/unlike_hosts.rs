@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use model::Status;
 use serde_json::{Value, json};
-use test_support::sshd::{Machine, PASSWORD, Sshd, USER, drop_connection};
+use test_support::sshd::{Machine, NO_EXECUTION, PASSWORD, Sshd, USER, drop_connection};
 use test_support::{eventually, is_alive, object};
 
 use super::{bed, cancel, here, pid_in};
@@ -20,6 +20,7 @@ const SCRIPT: &str =
 struct Host {
     sshd: Sshd,
     bed: Bed,
+    is_durable: bool,
 }
 
 impl Host {
@@ -41,11 +42,12 @@ impl Host {
             json!({"value": {"type": "string", "position": 0}}),
         )
         .await;
-        Some(Self { sshd, bed })
+        Some(Self { sshd, bed, is_durable: false })
     }
 
     fn parameters(&self, more: Value) -> Value {
         let mut given = object(json!({"hosts": here(&self.sshd), "cwd": self.sshd.directory.path()}));
+        given.insert("durable".to_owned(), self.is_durable.into());
         given.extend(object(more));
         given.into()
     }
@@ -90,6 +92,10 @@ impl Host {
                 "{cmd}, sudo: {sudo}"
             );
         }
+    }
+
+    async fn check_script(&self, sudo: bool) {
+        let (env, twice) = (json!({"V": AWKWARD}), format!("<{AWKWARD}>").repeat(2));
         let result = self.run_once("test.script", json!({"value": AWKWARD, "env": env, "sudo": sudo})).await;
         assert!(result["stdout"] == twice && result["files"]["data"]["size"] == 70_000, "sudo: {sudo}: {result}");
     }
@@ -113,21 +119,35 @@ impl Host {
         eventually("the node is back", || async { (self.sshd.logins() > logins).then_some(()) }).await;
         std::fs::write(self.sshd.at("go"), "").unwrap();
         let result = self.result(id).await;
-        assert!(
-            result["error"].as_str().unwrap().ends_with("with an unknown result.") && self.sshd.at("finished").exists(),
-            "sudo: {sudo}: {result}"
-        );
+        let is_right = if self.is_durable {
+            result["succeeded"] == true && result["stdout"] == "done"
+        } else {
+            result["error"].as_str().unwrap().ends_with("with an unknown result.")
+        };
+        assert!(is_right && self.sshd.at("finished").exists(), "sudo: {sudo}: {result}");
         assert_eq!(self.take_runs(), 1);
     }
 }
 
 async fn contract(machine: Machine<'_>) -> Option<Host> {
-    let host = Host::new(machine, "", "NOPASSWD: ALL").await?;
-    for sudo in [false, true] {
-        host.check_values(sudo).await;
-        host.check_endings(sudo).await;
-    }
-    Some(host)
+    let check = async |is_durable| {
+        let host = Host { is_durable, ..Host::new(machine, "", "NOPASSWD: ALL").await? };
+        for sudo in [false, true] {
+            host.check_values(sudo).await;
+            // The script of an action is executed. That of a step is only read, which the end-to-end tests show.
+            if machine.mounts != NO_EXECUTION {
+                host.check_script(sudo).await;
+            }
+            host.check_endings(sudo).await;
+        }
+        Some(host)
+    };
+    tokio::join!(Box::pin(check(false)), Box::pin(check(true))).0
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn bash_without_execution_in_temporary_directories() {
+    contract(Machine { mounts: NO_EXECUTION, ..Machine::default() }).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -195,9 +215,12 @@ async fn fish() {
 async fn sudo_that_may_not_keep_the_environment() {
     for (rights, password) in [("NOPASSWD: /bin/bash", ""), ("/bin/bash\nDefaults requiretty", PASSWORD)] {
         let Some(host) = Host::new(Machine::default(), "", rights).await else { return };
-        let given = json!({"cmd": "echo >>runs; echo $V $(id -un)", "env": {"V": "as"}, "sudo": true, "sudo_password": password});
-        let result = host.run_once("core.remote", given).await;
-        assert_eq!(result["stdout"], "as root", "{result}");
+        let mut given = json!({"cmd": "echo >>runs; echo $V $(id -un)", "env": {"V": "as"}, "sudo": true, "sudo_password": password});
+        for is_durable in [false, true] {
+            given["durable"] = is_durable.into();
+            let result = host.run_once("core.remote", given.clone()).await;
+            assert_eq!(result["stdout"], "as root", "{result}");
+        }
     }
 }
 
@@ -219,9 +242,12 @@ async fn command_under_sudo_begins_on_the_first_line() {
 #[tokio::test(flavor = "multi_thread")]
 async fn forced_command_runs_once_whatever_happens() {
     let Some(host) = Host::new(Machine::default(), "ForceCommand cd; sh job", "NOPASSWD: ALL").await else { return };
-    for (action, given) in
-        [("core.remote", json!({})), ("core.remote", json!({"sudo": true})), ("test.script", json!({}))]
-    {
+    for (action, given) in [
+        ("core.remote", json!({})),
+        ("core.remote", json!({"sudo": true})),
+        ("test.script", json!({})),
+        ("core.remote", json!({"durable": true})),
+    ] {
         for event in ["end", "disconnection", "cancellation"] {
             let (before, id) =
                 (host.sshd.commands(), host.bed.request(action, host.parameters(given.clone())).await.id);

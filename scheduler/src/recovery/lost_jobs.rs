@@ -153,7 +153,9 @@ impl<'a> LostJobs<'a> {
             match execution.status {
                 _ if lane.0 == Queue::PostRun => due.push((Queue::PostRun, job)),
                 status if status.is_unclaimed() => due.push((self.queue_for_unclaimed(&execution).await, job)),
-                _ if can_restart_workflow(&execution) || is_external(&execution) => due.push((Queue::Run, job)),
+                _ if can_restart_workflow(&execution) || is_external(&execution) || execution.awaits_adoption() => {
+                    due.push((Queue::Run, job));
+                }
                 Status::Pending => checks.add(WorkflowCheck::Inquiry(execution.id)),
                 // The others are judged by their claims.
                 _ => {}

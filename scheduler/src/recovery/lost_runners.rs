@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bus::{Event, Queue};
 use domain::cluster::runner_leases::LeaseObserver;
 use domain::executions::record::unfinished;
-use domain::executions::run::remote_work;
+use domain::executions::run::{adoption, remote_work};
 use domain::executions::{RunningClaims, is_external, set_error, update};
 use domain::{Feature, Services};
 use model::{Claim, Execution, Status, Versioned};
@@ -83,11 +83,14 @@ impl<'a> LostRunners<'a> {
 }
 
 /// Completes an execution with this status if it still has the judged attempt, status and claim. If it has processes
-/// on other hosts, a runner ends them first, and completes it.
+/// on other hosts, a runner ends them first, and completes it. A durable one is offered to another runner instead.
 pub(super) async fn complete_lost_attempt(services: &Services, judged: &Execution, status: Status) -> Result<()> {
     let completed = update(services, judged.id, |execution, now| {
         let is_as_judged =
             execution.status == judged.status && execution.attempt == judged.attempt && execution.claim == judged.claim;
+        if is_as_judged && adoption::offer(execution, now) {
+            return Ok(true);
+        }
         if is_as_judged && services.supports(Feature::REMOTE_STOPS) && remote_work::begin_stop(execution, now) {
             return Ok(true);
         }
@@ -102,6 +105,11 @@ pub(super) async fn complete_lost_attempt(services: &Services, judged: &Executio
         Ok(true)
     });
     let Some(execution) = unless_changed(completed.await)? else { return Ok(()) };
+    if execution.awaits_adoption() {
+        tracing::info!(execution = %judged.id, claim = ?judged.claim, "its runner was lost; another one continues");
+        services.enqueue_execution(Queue::Run, execution).await;
+        return Ok(());
+    }
     let is_stopping = is_external(&execution) && execution.lost_node().is_some();
     if is_stopping {
         services.enqueue_execution(Queue::Run, execution.clone()).await;

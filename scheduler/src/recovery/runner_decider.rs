@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use domain::executions::run::remote_work::STOP_TIMEOUT;
 use model::{Claim, Execution, Session, Status, Timestamp};
 use tokio::time::Instant;
 
@@ -56,6 +57,11 @@ pub fn decide(execution: &Execution, live: Option<&[Session]>, now: Timestamp) -
     };
     let since = execution.log.last().map_or(execution.start_timestamp, |entry| entry.timestamp);
     match &execution.claim {
+        // Without a runner, a cancellation ends like that of any other lost attempt.
+        _ if execution.awaits_adoption() => {
+            let is_overdue = execution.status == Status::Canceling && now.saturating_duration_since(since) >= STOP_TIMEOUT;
+            if is_overdue { Decision::Complete(end) } else { Decision::Keep }
+        }
         // The system may be gone for good.
         None if execution.external.is_some()
             && execution.status == Status::Canceling

@@ -15,6 +15,10 @@ const OPENSSH_10: &str = ".cache/squall/openssh-10.5p1/bin/sshd";
 pub const USER: &str = "squall-probe";
 pub const PASSWORD: &str = "open sesame";
 
+/// [`Machine::mounts`] of a hardened host.
+pub const NO_EXECUTION: &str =
+    "for it in /tmp /var/tmp; do mount -t tmpfs -o noexec none $it; done; mount -o remount,bind,noexec /dev/shm";
+
 /// The ways in which hosts with a user of their own differ.
 #[derive(Debug, Clone, Copy)]
 pub struct Machine<'a> {
@@ -184,9 +188,18 @@ impl Sshd {
 
     /// Signals the processes of all open connections, with their commands. For clients, `KILL` is like a reboot.
     pub fn signal_connections(&self, signal: &str) {
+        self.signal_descendants(signal, ".");
+    }
+
+    /// Ends all open connections, and leaves their commands running.
+    pub fn drop_connections(&self) {
+        self.signal_descendants("KILL", "^sshd");
+    }
+
+    fn signal_descendants(&self, signal: &str, name: &str) {
         let (mut all, mut parents) = (Vec::new(), vec![self.process.id().to_string()]);
         while !parents.is_empty() {
-            let children = Command::new("pgrep").args(["-P", &parents.join(",")]).output().unwrap().stdout;
+            let children = Command::new("pgrep").args(["-P", &parents.join(","), name]).output().unwrap().stdout;
             parents = String::from_utf8(children).unwrap().lines().map(str::to_owned).collect();
             all.extend(parents.clone());
         }

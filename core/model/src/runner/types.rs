@@ -125,7 +125,7 @@ pub(super) fn find(runner_type: &str) -> Option<Capabilities> {
                 (Directory, &["dir"]),
                 (OptionPrefix, &["kwarg_op"]),
                 (PrivateKey, &["private_key"]),
-                (Value, &["password", "passphrase", "sudo_password", "parallel", "reuse_connection"]),
+                (Value, &["password", "passphrase", "sudo_password", "parallel", "reuse_connection", "durable"]),
             ],
         },
         "remote-shell-script" => Capabilities {
@@ -144,7 +144,7 @@ pub(super) fn find(runner_type: &str) -> Option<Capabilities> {
                 (Directory, &["dir"]),
                 (OptionPrefix, &["kwarg_op"]),
                 (PrivateKey, &["private_key"]),
-                (Value, &["password", "passphrase", "sudo_password", "parallel", "reuse_connection"]),
+                (Value, &["password", "passphrase", "sudo_password", "parallel", "reuse_connection", "durable"]),
             ],
         },
         "winrm-cmd" => Capabilities {

@@ -115,10 +115,11 @@ fn check_immutable(name: &str, base: Option<&Value>, fields: &Object) -> Result<
 /// Returns `true` if an action has its own use for the name of a switch that only Squall's runners have: it gives the
 /// parameter another type, passes it on, or reads it in a template. The runner then doesn't see it.
 pub fn shadows_runner(action: &Object, name: &str) -> bool {
-    let schema = action.get(name).filter(|_| matches!(name, "raw" | "reuse_connection"));
+    let schema = action.get(name).filter(|_| matches!(name, "raw" | "reuse_connection" | "durable"));
     let Some(Value::Object(fields)) = schema else { return false };
     let is_own = |(attribute, value): (&String, &Value)| match attribute.as_str() {
-        "type" => value != "boolean",
+        // A script gets each of its own parameters as an option, whether or not a template reads it.
+        "type" => value != "boolean" || (name == "durable" && !action.contains_key("cmd")),
         "default" => !value.is_boolean() && !value.is_null() && !value.as_str().is_some_and(|text| text.contains("{{")),
         other => !OVERRIDABLE.contains(&other),
     };

@@ -66,6 +66,7 @@ impl Outage {
         }
         Ok(match &execution.claim {
             _ if execution.action_is_workflow && is_down("workflow") => Some(Self::WorkflowState),
+            _ if execution.awaits_adoption() && !pools::has_runner(services, &execution.pool) => Some(Self::NoRunner),
             Some(claim) if is_down("raft") && !runner_leases::seems_alive(services, claim).await? => {
                 Some(Self::NoMajority)
             }

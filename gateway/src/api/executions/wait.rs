@@ -27,6 +27,8 @@ const MAX_HOLDERS: u64 = 20;
 const MAX_LOCKS: u64 = 5;
 /// Maximum number of delayed tasks that are searched for a closed window.
 const MAX_TASKS: u64 = 10;
+/// Maximum number of running tasks that are searched for an unreachable host.
+const MAX_RUNNING_TASKS: u64 = 50;
 /// Maximum number of executions ahead in the queue that are counted.
 const MAX_AHEAD: u64 = 10_000;
 
@@ -135,6 +137,7 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
             message: outage
                 .map(|outage| outage.message(&execution.pool))
                 .or(closed)
+                .or_else(|| obstacle(execution))
                 .or_else(|| Some(secret?.reason.clone())),
             ahead,
             inquiry,
@@ -213,7 +216,13 @@ async fn wait_of_task(ctx: &RequestContext, workflow: &Execution, now: Timestamp
             return Ok(describe_lock(&policy(ctx, key).await?));
         }
     }
-    Ok(None)
+    let running = Find::eq("parent", workflow.id).and(Condition::Eq("status", Status::Running.into()));
+    Ok(summaries(ctx.services(), running.limit(MAX_RUNNING_TASKS), |task: Execution| obstacle(&task)).await?.pop())
+}
+
+/// Returns the sentence that says why no runner follows a script that may still be running.
+fn obstacle(execution: &Execution) -> Option<String> {
+    execution.remote_work.as_ref().filter(|_| !execution.status.is_completed())?.obstacle.clone()
 }
 
 fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {
@@ -236,6 +245,8 @@ fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {
         Status::Pending => Some(WaitReason::Response),
         Status::Paused => Some(WaitReason::Pause),
         status if status.is_completed() => None,
+        _ if obstacle(execution).is_some() => Some(WaitReason::OutsideSystem),
+        _ if execution.awaits_adoption() => Some(WaitReason::Runner),
         _ if execution.external.is_some() && execution.lost_node().is_none() => Some(WaitReason::OutsideSystem),
         _ => execution.action_is_workflow.then_some(WaitReason::Tasks),
     }

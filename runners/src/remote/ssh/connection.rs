@@ -24,6 +24,7 @@ pub struct Connection {
     pub(super) route: Route,
     pub(super) reuse: Reuse,
     /// The channel that proved the connection alive. The next command uses it, so the proof costs no round trip.
+    /// After a durable script, it is a spare one that was opened meanwhile.
     unused: Mutex<Option<Channel<Msg>>>,
 }
 
@@ -45,7 +46,25 @@ impl Connection {
         self.link.handle.is_closed()
     }
 
+    /// Opens the channel for the next task, if the connection will be kept for one.
+    pub async fn open_spare(&self) {
+        if self.reuse.keeps()
+            && !self.has_spare()
+            && let Ok(Ok(channel)) = timeout(LIVENESS_TIMEOUT, self.link.handle.channel_open_session()).await
+        {
+            *self.unused.lock() = Some(channel);
+        }
+    }
+
+    pub(super) fn has_spare(&self) -> bool {
+        self.unused.lock().is_some()
+    }
+
     pub(super) async fn confirm_alive(&self) -> bool {
+        let spare = self.unused.lock().take();
+        if let Some(spare) = spare {
+            let _ = timeout(LIVENESS_TIMEOUT, spare.close()).await;
+        }
         let Ok(Ok(channel)) = timeout(LIVENESS_TIMEOUT, self.open_channel()).await else { return false };
         *self.unused.lock() = Some(channel);
         true

@@ -47,6 +47,28 @@ impl ConnectError {
         matches!(self.root(), Self::HostKey(_))
     }
 
+    /// Returns `true` if the host has seen a login fail.
+    pub fn is_refusal(&self) -> bool {
+        matches!(self.root(), Self::HostKey(_) | Self::Refused { .. } | Self::OutdatedCertificate(_) | Self::Expelled)
+    }
+
+    /// Returns `true` if the host was reached, and the connection broke off during the login.
+    pub fn is_cut_off(&self) -> bool {
+        use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
+        match self.root() {
+            Self::Io(error) | Self::Ssh(russh::Error::IO(error)) => {
+                matches!(error.kind(), BrokenPipe | ConnectionAborted | ConnectionReset | UnexpectedEof)
+            }
+            Self::Ssh(error) => {
+                matches!(
+                    error,
+                    russh::Error::Disconnect | russh::Error::HUP | russh::Error::SendError | russh::Error::RecvError
+                )
+            }
+            other => matches!(other, Self::Dropped | Self::Expelled),
+        }
+    }
+
     pub(super) fn root(&self) -> &Self {
         match self {
             Self::JumpHost { cause, .. } => cause.root(),

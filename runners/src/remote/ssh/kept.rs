@@ -31,6 +31,10 @@ pub enum Reuse {
 }
 
 impl Reuse {
+    pub(super) const fn keeps(self) -> bool {
+        matches!(self, Self::InWorkflow(_) | Self::OutsideWorkflows)
+    }
+
     pub fn for_attempt(run: &Attempt<'_>) -> Self {
         match (run.parameters.runner.get("reuse_connection").and_then(Value::as_bool), run.execution.parent) {
             (Some(false), _) => Self::Renew,
@@ -54,24 +58,24 @@ struct IdleConnection {
 }
 
 impl KeptConnections {
-    pub fn take(&self, route: &Route, reuse: Reuse) -> Option<Connection> {
+    pub fn take(&self, route: &Route, reuse: Reuse, accepts: fn(&Connection) -> bool) -> Option<Connection> {
         let mut idle = self.idle.lock();
         if reuse == Reuse::Renew {
             idle.retain(|kept| kept.connection.route != *route);
         }
-        let at = idle.iter().rposition(|kept| kept.connection.reuse == reuse && kept.connection.route == *route)?;
+        let at = idle.iter().rposition(|kept| kept.connection.reuse == reuse && kept.connection.route == *route && accepts(&kept.connection))?;
         Some(*idle.remove(at).connection)
     }
 
-    pub fn insert(&self, connection: Connection) {
-        let is_wanted = matches!(connection.reuse, Reuse::InWorkflow(_) | Reuse::OutsideWorkflows);
-        if !is_wanted || connection.is_closed() || connection.link.opened.elapsed() > LOGIN_TTL {
-            return;
+    /// Returns the connection if it isn't kept.
+    pub fn insert(&self, connection: Connection) -> Option<Connection> {
+        if !connection.reuse.keeps() || connection.is_closed() || connection.link.opened.elapsed() > LOGIN_TTL {
+            return Some(connection);
         }
         let mut idle = self.idle.lock();
         if idle.len() >= MAX_KEPT {
             // A workflow that displaced its own connections would lose each one before its next task needs it.
-            let Some(oldest) = idle.iter().position(|kept| kept.connection.reuse != connection.reuse) else { return };
+            let Some(oldest) = idle.iter().position(|kept| kept.connection.reuse != connection.reuse) else { return Some(connection) };
             idle.remove(oldest);
         }
         let (all, expiry) = (Arc::downgrade(&self.idle), Instant::now() + IDLE_TTL);
@@ -82,5 +86,6 @@ impl KeptConnections {
             }
         });
         idle.push(IdleConnection { connection: Box::new(connection), expiry, _timer: AbortOnDropHandle::new(timer) });
+        None
     }
 }

@@ -82,7 +82,7 @@ impl SshClient {
     /// Returns a connection that no other attempt uses. A kept one is returned only after the host has opened a channel
     /// on it, so replacing a lost connection never repeats a command.
     pub async fn connect(&self, route: &Route, reuse: Reuse) -> Result<Connection, ConnectError> {
-        if let Some(connection) = self.kept.take(route, reuse)
+        if let Some(connection) = self.kept.take(route, reuse, |_| true)
             && connection.confirm_alive().await
         {
             return Ok(connection);
@@ -90,8 +90,13 @@ impl SshClient {
         Ok(Connection::new(self.dialer.open(route).await?, route.clone(), reuse))
     }
 
-    /// Keeps a connection on which nothing runs any more, if it was opened for reuse. Otherwise closes it.
-    pub fn keep(&self, connection: Connection) {
-        self.kept.insert(connection);
+    /// Returns a kept connection with a [spare channel](Connection::open_spare), without a test of whether it is alive.
+    pub fn take_with_spare(&self, route: &Route, reuse: Reuse) -> Option<Connection> {
+        self.kept.take(route, reuse, |connection| connection.has_spare() && !connection.is_closed())
+    }
+
+    /// Keeps a connection on which nothing runs any more, if it was opened for reuse. Otherwise returns it.
+    pub fn keep(&self, connection: Connection) -> Option<Connection> {
+        self.kept.insert(connection)
     }
 }

@@ -16,12 +16,16 @@ use crate::{DomainError, Result, Services};
 
 /// Claims an execution for a runner. One compare-and-set changes its status from requested, delayed or scheduled to
 /// running and increments the attempt. Fails with [`DomainError::Superseded`] if it can't be claimed any more.
+/// An attempt that awaits its [adoption](super::adoption) only gets the new claim.
 pub async fn claim(
     services: &Services,
     execution: &Versioned<Execution>,
     claim: Claim,
     runner_info: RunnerInfo,
 ) -> Result<StoredExecution> {
+    if execution.awaits_adoption() {
+        return Box::pin(super::adoption::adopt(services, execution, claim, runner_info)).await;
+    }
     let start = Start::check(services, execution, claim, runner_info, None).await?;
     update_known(services, execution, |execution, now| start.apply(execution, now)).await
 }

@@ -34,7 +34,7 @@ impl Plan {
         let mut parameters = rendered.map_err(|error| external.explain(&error))?;
         external.complete(&mut parameters)?;
         // Work that is under way elsewhere must still be found, and stopped.
-        if execution.external.is_none() {
+        if !execution.is_under_way_elsewhere() {
             require_values(self, execution, &parameters)?;
         }
         if let Some(selection) = &execution.selection {

@@ -1,5 +1,6 @@
 //! An attempt, from its claim to the steps that follow its result.
 
+pub mod adoption;
 pub mod attempt_secrets;
 pub mod claim;
 pub(crate) mod definition;

@@ -4,9 +4,12 @@ use std::sync::Arc;
 
 use bus::Event;
 use model::{Execution, Id, OutputChunk, OutputType};
-use store::Batch;
+use store::{Batch, Condition, Order, Query, StoreError, StoreExt};
 
 use crate::{Result, Services};
+
+/// Number of chunks that [`output_from`] reads at once.
+const PAGE_SIZE: u64 = 64;
 
 /// Place from which the output of an attempt goes on.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -30,11 +33,70 @@ pub async fn append_output(
     if chunks.is_empty() || !services.settings.stream_output {
         return Ok(Vec::new());
     }
+    let stored = number(services, execution, position, chunks);
+    let mut batch = Batch::new();
+    for chunk in &stored {
+        batch.insert_or_ignore(chunk);
+    }
+    services.store.commit(batch).await?;
+    publish(services, &stored);
+    Ok(stored)
+}
+
+/// Like [`append_output`], but stores nothing and returns `false` if the log already goes beyond `position`. That moves
+/// only if the chunks are stored.
+pub async fn append_output_at_end(
+    services: &Services,
+    execution: &Execution,
+    position: &mut OutputPosition,
+    chunks: Vec<(OutputType, String)>,
+) -> Result<bool> {
+    if chunks.is_empty() {
+        return Ok(true);
+    }
+    let mut end = *position;
+    let stored = number(services, execution, &mut end, chunks);
+    let mut batch = Batch::new();
+    for chunk in &stored {
+        batch.insert(chunk);
+    }
+    match services.store.commit(batch).await {
+        Err(StoreError::Duplicate { .. }) => return Ok(false),
+        committed => committed?,
+    };
+    *position = end;
+    publish(services, &stored);
+    Ok(true)
+}
+
+/// Returns the next few stored chunks, and moves `position` behind them.
+pub async fn output_from(services: &Services, execution: Id, position: &mut OutputPosition) -> Result<Vec<OutputChunk>> {
+    let from = Condition::Ge("seq", i64::try_from(position.seq).unwrap_or(i64::MAX).into());
+    let query = Query::eq("execution_id", execution).and(from).order(Order::Asc("seq")).limit(PAGE_SIZE);
+    let found = services.store.find_all::<OutputChunk>(&query).await?;
+    let chunks = Vec::from_iter(found.into_iter().map(|chunk| chunk.doc));
+    for chunk in &chunks {
+        *position = OutputPosition { seq: chunk.seq + 1, lines: position.lines + line_ends(&chunk.data) };
+    }
+    Ok(chunks)
+}
+
+fn line_ends(text: &str) -> u64 {
+    text.matches('\n').count() as u64
+}
+
+/// Gives chunks their places from `position` on, and moves it behind them.
+fn number(
+    services: &Services,
+    execution: &Execution,
+    position: &mut OutputPosition,
+    chunks: Vec<(OutputType, String)>,
+) -> Vec<OutputChunk> {
     let now = services.now();
     let (execution_id, attempt) = (execution.id.to_string(), execution.attempt.to_string());
     let chunk = |(output_type, data): (OutputType, String)| {
         let OutputPosition { seq, lines } = *position;
-        *position = OutputPosition { seq: seq + 1, lines: lines + data.matches('\n').count() as u64 };
+        *position = OutputPosition { seq: seq + 1, lines: lines + line_ends(&data) };
         OutputChunk {
             id: Id::derive("output", execution.start_timestamp, &[&execution_id, &attempt, &seq.to_string()]),
             execution_id: execution.id,
@@ -47,14 +109,11 @@ pub async fn append_output(
             lines_before: Some(lines),
         }
     };
-    let stored: Vec<OutputChunk> = chunks.into_iter().map(chunk).collect();
-    let mut batch = Batch::new();
-    for chunk in &stored {
-        batch.insert_or_ignore(chunk);
-    }
-    services.store.commit(batch).await?;
-    for chunk in &stored {
+    chunks.into_iter().map(chunk).collect()
+}
+
+fn publish(services: &Services, chunks: &[OutputChunk]) {
+    for chunk in chunks {
         services.bus.publish(Arc::new(Event::Output(Arc::new(chunk.clone()))));
     }
-    Ok(stored)
 }

@@ -2,7 +2,7 @@
 //!
 //! An attempt records its hosts before it starts anything there. If its node is lost, the execution doesn't complete at
 //! once, which would start cleanups and retries. It becomes [external work](super::external), whose check ends the
-//! processes from any runner of its pool.
+//! processes from any runner of its pool. A durable attempt is [adopted](super::adoption) instead.
 
 use std::collections::BTreeSet;
 
@@ -12,14 +12,26 @@ use serde_json::{Value, json};
 use store::StoreExt;
 
 pub use crate::executions::pools::STOP_TIMEOUT;
+use crate::executions::record::secrets::add_texts;
 use crate::executions::record::update::{require_attempt, set_result, update};
+use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};
 
-/// Replaces the record of a running attempt. Fails with [`DomainError::Superseded`] if it has ended.
-pub async fn record(services: &Services, claimed: &Versioned<Execution>, work: &RemoteWork) -> Result<()> {
+/// Replaces the record of a running attempt. Fails with [`DomainError::Superseded`] if it has ended. `secrets` are stored
+/// for a runner that [adopts](super::adoption) the attempt.
+pub async fn record(
+    services: &Services,
+    claimed: &Versioned<Execution>,
+    work: &RemoteWork,
+    secrets: &SecretTexts,
+) -> Result<()> {
     let replaced = update(services, claimed.id, |execution, _| {
         require_attempt(execution, claimed)?;
         execution.remote_work = Some(Box::new(work.clone()));
+        execution.adoptable = work.follow_until.is_some();
+        if execution.adoptable {
+            add_texts(services, execution, secrets)?;
+        }
         Ok(true)
     });
     replaced.await.map(drop)
@@ -30,6 +42,7 @@ pub fn begin_stop(execution: &mut Execution, now: Timestamp) -> bool {
     let Some(work) = execution.remote_work.as_mut().filter(|_| !execution.action_is_workflow) else { return false };
     let Some(claim) = execution.claim.take() else { return false };
     work.lost_node = Some(claim.node);
+    execution.adoptable = false;
     execution.external = Some(ExternalWork { reference: Object::new(), checks: 0 });
     execution.check_at = Some(now);
     true

@@ -64,6 +64,18 @@ async fn check(services: &Services, execution: &Versioned<Execution>) -> Result<
     Err(DomainError::Superseded(format!("{} may not start now", execution.id)))
 }
 
+/// Returns the error of an adopted attempt that hadn't started anything, and may no longer do so. It can't wait again.
+pub async fn refusal_of_late_start(services: &Services, execution: &Execution) -> Result<Option<String>> {
+    let reason = match Box::pin(judge(services, execution)).await? {
+        Some(Verdict::Start) => return Ok(None),
+        Some(Verdict::Refuse(reason)) => reason,
+        Some(Verdict::Wait | Verdict::Reselect(_) | Verdict::Ask(_)) | None => {
+            "Its node was lost just before the start, and its window, hosts or approved content have changed since.".to_owned()
+        }
+    };
+    Ok(Some(format!("{NOT_STARTED}{reason}")))
+}
+
 /// Returns `None` if the verdict depends on the record of an approval that is gone.
 async fn judge(services: &Services, execution: &Execution) -> Result<Option<Verdict>> {
     let basis = Basis::of(services, execution).await?;

@@ -34,7 +34,7 @@ impl PermittedHosts {
         }
         let selected = || execution.selection.iter().flat_map(|selection| &selection.hosts);
         let mut withheld = Vec::new();
-        let mut found = if execution.external.is_some() || execution.status.is_completed() {
+        let mut found = if execution.is_under_way_elsewhere() || execution.status.is_completed() {
             // The processes that an earlier attempt has started must still be found.
             hosts::named(services, selected().map(|(name, _)| name.as_str()).collect()).await?
         } else {

@@ -7,6 +7,7 @@ use model::{Execution, Id, Status, StatusChange};
 
 use super::check::Checked;
 use super::render::Rendered;
+use crate::executions::run::adoption;
 use crate::executions::admit::choices::OnMiss;
 use crate::executions::admit::hosts::HostRequest;
 use crate::executions::admit::{AdmittedExecution, Origin, firing};
@@ -119,6 +120,7 @@ pub(super) fn build(services: &Services, Checked { rendered, pool }: Checked) ->
         behavior: request.behavior,
     };
     execution.check_at = Some(now.saturating_add(services.settings.redrive_after));
+    execution.adoptable = adoption::is_durable_request(services, &plan, &execution);
     if let Some(text) = &failure {
         set_error(&mut execution, text);
         // The transition from requested to failed is always allowed.

@@ -1,0 +1,104 @@
+//! Attempts that pass from one runner to another, because their hosts keep the state of their scripts.
+//!
+//! The execution keeps its status, attempt and permits. Between two runners, its claim has the session 0, and its job is
+//! in the queue. Each change of the claim fences the former runner's writes.
+
+use std::time::Duration;
+
+use bus::Queue;
+use model::execution::remote_work::DURABLE_PARAMETER;
+use model::runner::Place;
+use model::{Action, Claim, Execution, RunnerInfo, Timestamp, Versioned};
+use serde_json::Value;
+
+use super::remote_work::STOP_TIMEOUT;
+use crate::executions::StoredExecution;
+use crate::executions::record::update::{require_attempt, update_known};
+use crate::services::catalog::Plan;
+use crate::{DomainError, Feature, Result, Services};
+
+/// Number of runners that may be lost before any has reached a host. The attempt itself may be what crashes them.
+const MAX_EARLY_LOSSES: u32 = 3;
+/// Time until the next runner gets an attempt that one couldn't continue.
+const RETRY_DELAY: Duration = Duration::from_secs(2);
+
+/// Returns `true` if an action's scripts are to outlive their node. `parameter` is the value of the runner's `durable`.
+pub fn is_durable(services: &Services, action: &Action, parameter: Option<&Value>) -> bool {
+    action.capabilities().place == Place::Ssh
+        && parameter.and_then(Value::as_bool).unwrap_or(action.step_source.is_some())
+        && services.supports(Feature::DURABLE_SCRIPTS)
+}
+
+/// Returns `true` if a new execution is known to be durable. If a template decides that, its runner says so later.
+pub(crate) fn is_durable_request(services: &Services, plan: &Plan, execution: &Execution) -> bool {
+    if !plan.runner.runner_parameters.contains_key(DURABLE_PARAMETER) {
+        return false;
+    }
+    let given = execution.parameters.member(DURABLE_PARAMETER);
+    let default = plan.action.parameters.get(DURABLE_PARAMETER).and_then(|schema| schema.get("default"));
+    is_durable(services, &plan.action, given.as_deref().or(default))
+}
+
+/// Offers the attempt of a lost runner to the others. Returns `false` if none can continue it.
+pub fn offer(execution: &mut Execution, now: Timestamp) -> bool {
+    if !execution.adoptable || execution.awaits_adoption() {
+        return false;
+    }
+    if !execution.is_under_way_elsewhere() {
+        let losses = &mut execution.remote_work.get_or_insert_default().early_losses;
+        *losses += 1;
+        if *losses > MAX_EARLY_LOSSES {
+            return false;
+        }
+    }
+    release(execution, now);
+    execution.awaits_adoption()
+}
+
+/// Gives up an attempt for another runner. `obstacle` says what has kept this one from continuing, unless it is stopping.
+pub async fn leave(services: &Services, claimed: &Versioned<Execution>, obstacle: Option<&str>) -> Result<()> {
+    let left = update_known(services, claimed, |execution, now| {
+        require_attempt(execution, claimed)?;
+        release(execution, if obstacle.is_some() { now.saturating_add(RETRY_DELAY) } else { now });
+        // Even an empty record tells the next runner that it isn't the first.
+        let work = execution.remote_work.get_or_insert_default();
+        work.obstacle = obstacle.map(str::to_owned).or(work.obstacle.take());
+        Ok(())
+    });
+    let left = left.await?;
+    // Recovery enqueues the others when they are due.
+    if obstacle.is_none() && left.awaits_adoption() {
+        services.enqueue_execution(Queue::Run, left).await;
+    }
+    Ok(())
+}
+
+fn release(execution: &mut Execution, due: Timestamp) {
+    if let Some(claim) = &mut execution.claim {
+        claim.session = 0;
+    }
+    execution.check_at = Some(due);
+}
+
+/// Makes a runner the holder of an attempt that has none. Fails with [`DomainError::Superseded`] if another was first.
+pub(super) async fn adopt(
+    services: &Services,
+    known: &Versioned<Execution>,
+    claim: Claim,
+    runner_info: RunnerInfo,
+) -> Result<StoredExecution> {
+    update_known(services, known, |execution, now| {
+        if !execution.awaits_adoption() {
+            return Err(DomainError::Superseded(format!("{} has a runner, or has ended", execution.id)));
+        }
+        execution.claim = Some(claim.clone());
+        execution.runner_info = Some(runner_info.clone());
+        execution.check_at = None;
+        // The scripts may have ended in time, however long no runner was there to see it.
+        if let Some(work) = execution.remote_work.as_mut().filter(|work| work.obstacle.is_none()) {
+            work.follow_until = work.follow_until.max(Some(now.saturating_add(STOP_TIMEOUT)));
+        }
+        Ok(())
+    })
+    .await
+}

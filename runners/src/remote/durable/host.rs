@@ -1,0 +1,309 @@
+//! The stages of a script on one host, over as many connections as it takes.
+
+use std::time::Duration;
+
+use domain::executions::wait::permits::unconfirmed::MIN_LOGIN_INTERVAL;
+use model::{Backoff, OutputType};
+use tokio::time::{Instant, sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::channel::ScriptChannel;
+use super::cleanup::{Cleanup, HostCleanup};
+use super::contact::{LostContact, Reaction};
+use super::follow::Conclusion;
+use super::output::ScriptOutput;
+use super::started::{Form, StartedScript};
+use crate::live_output::STREAM_LIMIT;
+use crate::remote::exec::{HostSession, UngreetedCommand};
+use crate::remote::host_task::HostRunner;
+use crate::remote::outcome::{CommandEnd, HostOutcome, unreachable};
+use crate::remote::ssh::{ConnectError, Connection};
+use crate::remote::sweep::Sweep;
+
+const MIN_BACKOFF: Duration = Duration::from_millis(100);
+const MAX_BACKOFF: Duration = Duration::from_secs(4);
+/// Number of logins that may be cut off before the start of a script, until the host counts as unreachable.
+const MAX_DROPPED_LOGINS: u32 = 2;
+/// Size that the host keeps of a stream beyond the node's limits.
+const OUTPUT_MARGIN: u64 = 64 << 10;
+const MAX_REFUSAL_CHARS: usize = 1000;
+
+/// The end of this node's work on a host.
+pub enum Ending {
+    Ended(Box<HostOutcome>),
+    /// The script is left to another node. The sentence says why, unless this node is stopping.
+    Left(Option<String>),
+    /// The host can't keep the script's state, for the reason in this sentence. Nothing has started.
+    NotDurable(Connection, &'static str),
+    /// The host has answered the first line with something else than a greeting.
+    Ungreeted(Connection, Box<UngreetedCommand>),
+}
+
+/// The reason why the work on a connection doesn't lead to the script's end.
+pub(super) enum Interruption {
+    ConnectionLost,
+    /// The script won't start.
+    Ended(Box<HostOutcome>),
+    NotDurable(&'static str),
+    Ungreeted(Box<UngreetedCommand>),
+}
+
+pub struct DurableHost<'a> {
+    pub(super) runner: &'a HostRunner<'a>,
+    host: &'a str,
+    sweep: Sweep<'a>,
+    /// `None` while it is certain that the script doesn't run.
+    pub(super) started: Option<StartedScript>,
+    pub(super) form: Form,
+    /// See [`StartedScript::refusals`].
+    pub(super) refusals: String,
+    pub(super) output: ScriptOutput<'a>,
+    /// Cancelled once the host has been sent a line.
+    pub(super) has_line: CancellationToken,
+    pub(super) has_resent: bool,
+    /// Set for a kept connection that hasn't yet shown that it is alive.
+    pub(super) is_connection_unconfirmed: bool,
+    /// The time at which contact was lost, and the delays between the tries since.
+    lost: Option<(Instant, Backoff)>,
+    dropped_logins: u32,
+}
+
+impl<'a> DurableHost<'a> {
+    pub fn new(runner: &'a HostRunner<'a>, host: &'a str, sweep: Sweep<'a>) -> Self {
+        let started = runner.task.record.started(host);
+        let refusals = started.as_ref().map(|script| script.refusals.clone()).unwrap_or_default();
+        if started.is_some() {
+            sweep.proof.give();
+            runner.log(host).push(OutputType::Stderr, refusals.as_bytes());
+        }
+        Self {
+            runner,
+            host,
+            sweep,
+            form: started.as_ref().map_or(Form::first(&runner.task.command), |script| script.form),
+            started,
+            refusals,
+            output: new_output(runner, host, sweep),
+            has_line: CancellationToken::new(),
+            has_resent: false,
+            is_connection_unconfirmed: false,
+            lost: None,
+            dropped_logins: 0,
+        }
+    }
+
+    /// Starts or follows the script. Once `leave` is cancelled, it returns without any effect on the host.
+    pub async fn run(mut self, leave: &CancellationToken, cleanup: &Cleanup) -> Ending {
+        let has_line = self.has_line.clone();
+        let proof = self.sweep.proof;
+        let left = async {
+            leave.cancelled().await;
+            // The next node would run a forced command again.
+            if has_line.is_cancelled() {
+                proof.given().await;
+            }
+        };
+        tokio::select! {
+            biased;
+            () = left => Ending::Left(None),
+            ending = Box::pin(self.until_ended(cleanup)) => ending,
+        }
+    }
+
+    async fn until_ended(&mut self, cleanup: &Cleanup) -> Ending {
+        loop {
+            let cause = match self.connect().await {
+                None => return self.ended(CommandEnd::Stopped, false),
+                Some(Ok(connection)) => match Box::pin(self.visit(&connection)).await {
+                    Ok((outcome, channel)) => return self.conclude(connection, channel, outcome, cleanup),
+                    Err(Interruption::ConnectionLost) => "The connection was lost".to_owned(),
+                    Err(Interruption::Ended(outcome)) => return self.conclude(connection, None, outcome, cleanup),
+                    Err(Interruption::NotDurable(reason)) => return Ending::NotDurable(connection, reason),
+                    Err(Interruption::Ungreeted(command)) => return Ending::Ungreeted(connection, command),
+                },
+                Some(Err(error)) => {
+                    self.dropped_logins += 1;
+                    let may_pass = error.is_cut_off() && self.dropped_logins <= MAX_DROPPED_LOGINS;
+                    if !may_pass && self.started.is_none() {
+                        return self.ended(CommandEnd::Unreachable(unreachable(self.host, &error.to_string())), false);
+                    }
+                    if error.is_refusal() {
+                        // More frequent logins that fail would make OpenSSH ban the node.
+                        sleep(MIN_LOGIN_INTERVAL).await;
+                    }
+                    error.to_string()
+                }
+            };
+            if let Some(ending) = self.lose_contact(cause.trim_end_matches('.')).await {
+                return ending;
+            }
+        }
+    }
+
+    /// Returns `None` if the execution is stopped before the script has started.
+    async fn connect(&mut self) -> Option<Result<Connection, ConnectError>> {
+        let Sweep { client, route, proof, .. } = self.sweep;
+        let connecting = Box::pin(client.connect(route, self.runner.task.reuse));
+        if self.started.is_some() {
+            return Some(connecting.await);
+        }
+        let stop = &self.runner.limits.stop;
+        // Only a host that has greeted has a spare channel. A launch can be repeated, so it is its own test of the connection.
+        if let Some(kept) = (!stop.is_cancelled()).then(|| client.take_with_spare(route, self.runner.task.reuse)).flatten() {
+            proof.give();
+            self.is_connection_unconfirmed = true;
+            return Some(Ok(kept));
+        }
+        stop.run_until_cancelled(connecting).await
+    }
+
+    /// Does all that is left to do on this connection. Also returns the channel on which the host waits for the last word.
+    async fn visit(
+        &mut self,
+        connection: &Connection,
+    ) -> Result<(Box<HostOutcome>, Option<Box<ScriptChannel>>), Interruption> {
+        let session = HostSession { connection, host: self.host, limits: self.runner.limits, sweep: self.sweep };
+        loop {
+            let mut channel = match self.started.clone() {
+                Some(script) => self.attach(session, &script).await?,
+                None => Box::pin(self.launch(session)).await?,
+            };
+            let script = self.started.clone().ok_or(Interruption::ConnectionLost)?;
+            let (followed, ()) = tokio::join!(self.follow(session, &mut channel, &script), connection.open_spare());
+            let Some(conclusion) = followed? else {
+                channel.close().await;
+                self.started = None;
+                continue;
+            };
+            if let Some(done) = Box::pin(self.settle(session, channel, &script, conclusion)).await? {
+                return Ok(done);
+            }
+        }
+    }
+
+    /// Completes the outcome of a script. Returns `None` if the host has refused its form, so that another one follows.
+    async fn settle(
+        &mut self,
+        session: HostSession<'_>,
+        channel: Box<ScriptChannel>,
+        script: &StartedScript,
+        Conclusion { end, may_still_run }: Conclusion,
+    ) -> Result<Option<(Box<HostOutcome>, Option<Box<ScriptChannel>>)>, Interruption> {
+        let runner = self.runner;
+        let command = &runner.task.command;
+        let workspace = runner.workspace_at(&script.workspace);
+        let is_rejected = self.form == Form::LoginShell
+            && matches!(end, CommandEnd::Exited(_))
+            && self.output.is_rejection_of(&self.form.line(command, &workspace).text);
+        let sudo = self.form.sudo_call().filter(|_| end == CommandEnd::Exited(1));
+        let has_files = command.mentions.output_directory && end.has_files() && !may_still_run;
+        let mut channel = Some(channel);
+        // The host may allow only one command at a time.
+        if let Some(channel) = channel.take_if(|_| is_rejected || sudo.is_some() || has_files) {
+            channel.close().await;
+        }
+        if is_rejected {
+            self.output = new_output(runner, self.host, self.sweep);
+            self.begin_again(Form::Sh);
+            return Ok(None);
+        }
+        let refusal = match sudo {
+            Some(call) => timeout(session.limits.timeout, call.check(session.connection, &workspace)).await.ok().flatten(),
+            None => None,
+        };
+        let files = if has_files && refusal.is_none() { runner.fetch_files(session, &workspace, false).await } else { None };
+        if channel.is_none() && session.connection.is_closed() {
+            return Err(Interruption::ConnectionLost);
+        }
+        let output = std::mem::replace(&mut self.output, new_output(runner, self.host, self.sweep));
+        let outcome = HostOutcome { may_still_run, files: files.unwrap_or_default(), ..output.finish(end) };
+        match sudo.zip(refusal).and_then(|(call, refusal)| call.next(&refusal, &outcome)) {
+            Some(call) if call.needs_terminal => Err(Interruption::NotDurable("sudo requires a terminal (requiretty).")),
+            Some(call) => {
+                self.refusals.extend(outcome.stderr.chars().take(MAX_REFUSAL_CHARS));
+                self.begin_again(Form::Sudo { resets_environment: call.resets_environment });
+                Ok(None)
+            }
+            None => Ok(Some((Box::new(outcome), channel))),
+        }
+    }
+
+    fn begin_again(&mut self, form: Form) {
+        self.form = form;
+        self.started = None;
+    }
+
+    fn conclude(
+        &self,
+        connection: Connection,
+        channel: Option<Box<ScriptChannel>>,
+        outcome: Box<HostOutcome>,
+        cleanup: &Cleanup,
+    ) -> Ending {
+        let is_reusable = matches!(outcome.end, CommandEnd::Exited(_)) && outcome.files.error.is_none();
+        let connection = if is_reusable { self.sweep.client.keep(connection) } else { Some(connection) };
+        if !outcome.may_still_run && self.sweep.proof.is_given() {
+            cleanup.add(HostCleanup { host: self.host.to_owned(), route: self.sweep.route.clone(), channel, connection });
+        }
+        Ending::Ended(outcome)
+    }
+
+    /// Waits until the next try. Returns the ending if there is to be none.
+    async fn lose_contact(&mut self, cause: &str) -> Option<Ending> {
+        let runner = self.runner;
+        let host = self.host;
+        let (since, backoff) = self.lost.get_or_insert_with(|| (Instant::now(), Backoff::new(MIN_BACKOFF, MAX_BACKOFF)));
+        let delay = backoff.next_delay();
+        let contact = LostContact {
+            duration: since.elapsed(),
+            is_started: self.started.is_some(),
+            is_canceled: runner.limits.stop.is_cancelled(),
+            is_overdue: self.started.as_ref().is_some_and(|script| script.deadline < runner.run.services.now()),
+            is_only_host: !runner.has_labels,
+        };
+        let obstacle = format!("Waiting for host {host}, where the script may still be running. {cause}.");
+        match contact.decide() {
+            Reaction::Retry => {}
+            Reaction::Wait => runner.task.record.set_obstacle(runner.run, host, Some(obstacle)).await,
+            Reaction::Leave => return Some(Ending::Left(Some(obstacle))),
+            Reaction::GiveUp => {
+                let end = if contact.is_canceled {
+                    CommandEnd::Stopped
+                } else if contact.is_started {
+                    CommandEnd::Abandoned(format!(
+                        "The result is unknown: host {host} stayed unreachable until the script's time limit. {cause}."
+                    ))
+                } else {
+                    CommandEnd::Unreachable(unreachable(host, cause))
+                };
+                return Some(self.ended(end, contact.is_started));
+            }
+        }
+        sleep(delay).await;
+        None
+    }
+
+    pub(super) async fn regain_contact(&mut self) {
+        self.lost = None;
+        self.runner.task.record.set_obstacle(self.runner.run, self.host, None).await;
+    }
+
+    fn ended(&mut self, end: CommandEnd, may_still_run: bool) -> Ending {
+        let output = std::mem::replace(&mut self.output, new_output(self.runner, self.host, self.sweep));
+        Ending::Ended(Box::new(HostOutcome { may_still_run, ..output.finish(end) }))
+    }
+
+    pub(super) fn output_limit(&self) -> u64 {
+        output_limit(self.runner)
+    }
+}
+
+fn new_output<'a>(runner: &'a HostRunner<'a>, host: &'a str, sweep: Sweep<'a>) -> ScriptOutput<'a> {
+    let proof = (!runner.task.command.sudo).then_some(sweep.proof);
+    ScriptOutput::new(runner.limits, output_limit(runner), proof, runner.log(host))
+}
+
+/// Returns the size up to which the host keeps each stream: all that the result and the log can take.
+fn output_limit(runner: &HostRunner<'_>) -> u64 {
+    STREAM_LIMIT.max(runner.run.host.options.output_limit as u64).saturating_add(OUTPUT_MARGIN)
+}
