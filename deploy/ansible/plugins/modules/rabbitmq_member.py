@@ -156,9 +156,13 @@ class Member:
         # Only the first broker is forced, and the others copy its tables. Brokers that use Khepri reject the command:
         # they boot as soon as they are a majority.
         if self.name not in self.others().members and self.module.run_command(["rabbitmqctl", "force_boot"])[0] == 0:
+            marker = Path(self.data_dir, "force_load")
+            self.service.stop()
+            # On a slow host, the broker that was still booting may have used up the command's marker.
+            marker.touch()
             self.service.restart(BOOT_TIMEOUT)
             # If the broker failed for another reason, a later start must not be forced.
-            Path(self.data_dir, "force_load").unlink(missing_ok=True)
+            marker.unlink(missing_ok=True)
         else:
             self.service.settle(BOOT_TIMEOUT)
         return True
