@@ -1,4 +1,4 @@
-//! Notices about why an execution hasn't started.
+//! Notices about why an execution hasn't started, or doesn't go on.
 
 use api::executions::{GetExecutionWait, WaitReason};
 use serde_json::Value;
@@ -13,7 +13,12 @@ pub async fn explain(context: &Context, document: &Value) {
     let status = execution::status(document);
     let may_lack_runner = document.get("pool").is_some() && ["requested", "scheduled", "delayed"].contains(&status);
     let may_lack_database = status == "running" && document["liveaction"]["action_is_workflow"] == true;
-    if !(may_lack_runner || may_lack_database || ["delayed", "pausing", "paused", "canceling"].contains(&status)) {
+    let may_lack_host = status == "running" && document.get("hosts").is_some();
+    if !(may_lack_runner
+        || may_lack_database
+        || may_lack_host
+        || ["delayed", "pausing", "paused", "canceling"].contains(&status))
+    {
         return;
     }
     // A user may run an action without being permitted to view its executions.
@@ -22,7 +27,9 @@ pub async fn explain(context: &Context, document: &Value) {
     if let (Some(_), Some(message)) = (&wait.window, &wait.message) {
         print_line_to_stderr(&format!("{message} The execution starts then."));
     }
-    if let (Some(WaitReason::Policy | WaitReason::Pause), Some(message)) = (wait.reason, &wait.message) {
+    if let (Some(WaitReason::Policy | WaitReason::Pause | WaitReason::OutsideSystem), Some(message)) =
+        (wait.reason, &wait.message)
+    {
         print_line_to_stderr(message);
     }
     if let Some(approval) = wait.inquiry.filter(|_| status == "delayed") {
@@ -44,8 +51,8 @@ pub async fn explain(context: &Context, document: &Value) {
     }
 }
 
-/// Names the host and the other execution for which an execution waits.
-pub async fn locked_host(context: &Context, id: &str) -> Option<String> {
+/// Names the host for which an execution waits, because another execution has its lock or it can't be reached.
+pub async fn awaited_host(context: &Context, id: &str) -> Option<String> {
     let wait = context.client.call(GetExecutionWait { id: id.to_owned() }).await.ok()?;
-    wait.message.filter(|_| wait.reason == Some(WaitReason::Policy))
+    wait.message.filter(|_| matches!(wait.reason, Some(WaitReason::Policy | WaitReason::OutsideSystem)))
 }

@@ -22,6 +22,8 @@ pub const SERVER_RETRY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Interval between signs that the command is still waiting.
 const SIGN_INTERVAL: Duration = Duration::from_secs(2);
+/// Time before which a running execution can't be waiting for an unreachable host.
+const HOST_CHECK_DELAY: Duration = Duration::from_secs(15);
 /// First delay between checks without a stream. It grows up to [`MAX_POLL_INTERVAL`].
 const INITIAL_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// First delay between checks with a stream, where they are only a safeguard.
@@ -94,6 +96,7 @@ pub async fn wait_until(
     let mut pause = if stream.is_some() { STREAM_POLL_INTERVAL } else { INITIAL_POLL_INTERVAL };
     let mut next_sign = Instant::now() + SIGN_INTERVAL;
     let mut shown_reason = String::new();
+    let began = Instant::now();
     loop {
         let current = poll(context, id).await?;
         if is_over(execution::status(&current)) {
@@ -106,10 +109,14 @@ pub async fn wait_until(
             print_line_to_stderr(&format!("\n{reason}"));
             reason.clone_into(&mut shown_reason);
         }
-        if execution::status(&current) == "delayed"
-            && current.get("hosts").is_some()
+        let may_await_host = match execution::status(&current) {
+            "delayed" => current.get("hosts").is_some(),
+            "running" => began.elapsed() > HOST_CHECK_DELAY,
+            _ => false,
+        };
+        if may_await_host
             && let Some(reason) =
-                crate::wait_reason::locked_host(context, id).await.filter(|reason| *reason != shown_reason)
+                crate::wait_reason::awaited_host(context, id).await.filter(|reason| *reason != shown_reason)
         {
             print_line_to_stderr(&format!("\n{reason}"));
             shown_reason = reason;

@@ -44,6 +44,7 @@ export function Cause(props: Props): ReactNode {
       {props.row.status === "running" && decisive && groupOf(decisive.status) === "waiting" && (
         <BlockedTask row={decisive} />
       )}
+      {props.row.status === "running" && <UnreachableHost row={props.row} />}
       {["pausing", "canceling"].includes(props.row.status) && props.raw.context?.paused_by && (
         <HeldCleanup row={props.row} />
       )}
@@ -189,6 +190,18 @@ function HeldCleanup({ row }: { row: Row }): ReactNode {
   return (
     <section className="cause" data-group="asking" aria-label="Reason">
       <h2>The workflow is waiting for a decision.</h2>
+      <p className="cause-text">{data.message}</p>
+    </section>
+  );
+}
+
+/** Explains a run with a script that no node can follow at present. */
+function UnreachableHost({ row }: { row: Row }): ReactNode {
+  const { data } = useWait(row);
+  if (data?.reason !== "outside_system" || !data.message) return null;
+  return (
+    <section className="cause" data-group="waiting" aria-label="Reason">
+      <h2>Squall has lost contact with a script.</h2>
       <p className="cause-text">{data.message}</p>
     </section>
   );

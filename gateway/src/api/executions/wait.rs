@@ -29,6 +29,8 @@ const MAX_LOCKS: u64 = 5;
 const MAX_TASKS: u64 = 10;
 /// Maximum number of running tasks that are searched for an unreachable host.
 const MAX_RUNNING_TASKS: u64 = 50;
+/// Number of levels of workflows in which these are searched.
+const MAX_NESTING: usize = 4;
 /// Maximum number of executions ahead in the queue that are counted.
 const MAX_AHEAD: u64 = 10_000;
 
@@ -109,7 +111,12 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         if inquiry.is_some() && execution.pause.is_none() {
             reason = Some(WaitReason::Response);
         }
-        let closed = if reason == Some(WaitReason::Tasks) { wait_of_task(ctx, execution, now).await? } else { closed };
+        let mut closed =
+            if reason == Some(WaitReason::Tasks) { wait_of_task(ctx, execution, now).await? } else { closed };
+        if reason == Some(WaitReason::Tasks) && closed.is_none() {
+            closed = obstacle_below(ctx, execution).await?;
+            reason = closed.as_ref().map(|_| WaitReason::OutsideSystem).or(reason);
+        }
         let restored = restore_pause::explain(ctx.services(), execution).await?;
         if restored.is_some() {
             reason = Some(WaitReason::Pause);
@@ -216,8 +223,25 @@ async fn wait_of_task(ctx: &RequestContext, workflow: &Execution, now: Timestamp
             return Ok(describe_lock(&policy(ctx, key).await?));
         }
     }
-    let running = Find::eq("parent", workflow.id).and(Condition::Eq("status", Status::Running.into()));
-    Ok(summaries(ctx.services(), running.limit(MAX_RUNNING_TASKS), |task: Execution| obstacle(&task)).await?.pop())
+    Ok(None)
+}
+
+/// Returns the [`obstacle`] of a running task, also of one in a nested workflow.
+async fn obstacle_below(ctx: &RequestContext, workflow: &Execution) -> Result<Option<String>> {
+    let mut parents = vec![workflow.id];
+    for _ in 0..MAX_NESTING {
+        let below = Find::filter(Condition::In("parent", parents.into_iter().map(Into::into).collect()));
+        let running = below.and(Condition::Eq("status", Status::Running.into())).limit(MAX_RUNNING_TASKS);
+        let summary = |task: Execution| Some((task.action_is_workflow.then_some(task.id), obstacle(&task)));
+        let (workflows, obstacles): (Vec<_>, Vec<_>) =
+            summaries(ctx.services(), running, summary).await?.into_iter().unzip();
+        let found = obstacles.into_iter().flatten().next();
+        parents = workflows.into_iter().flatten().collect();
+        if found.is_some() || parents.is_empty() {
+            return Ok(found);
+        }
+    }
+    Ok(None)
 }
 
 /// Returns the sentence that says why no runner follows a script that may still be running.

@@ -14,7 +14,7 @@ type Outcome = (u32, Vec<(TaskRoute, Command)>);
 
 const FAILED: &str = "Execution failed. See result for details.";
 /// Orquesta records no error for an execution that was abandoned or timed out, so its workflows fail without a reason.
-const ABANDONED: &str = "Execution was abandoned: its node stopped or was lost before the action ended.";
+const ABANDONED: &str = "Execution was abandoned, so its outcome is unknown. See result for details.";
 const TIMED_OUT: &str = "Execution timed out. See result for details.";
 
 #[derive(Debug, Clone, PartialEq)]
