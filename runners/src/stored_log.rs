@@ -56,7 +56,9 @@ impl StoredLog {
             match tried {
                 Ok(stored) if stored.is_empty() => return Err(DomainError::Internal("the log has a gap".to_owned())),
                 Ok(stored) => stored.iter().for_each(|chunk| self.note(chunk.output_type, &chunk.data)),
-                Err(DomainError::Store(error)) if error.is_retryable() => tokio::time::sleep(backoff.next_delay()).await,
+                Err(DomainError::Store(error)) if error.is_retryable() => {
+                    tokio::time::sleep(backoff.next_delay()).await
+                }
                 Err(error) => return Err(error),
             }
         }

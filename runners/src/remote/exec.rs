@@ -95,7 +95,11 @@ impl HostSession<'_> {
     }
 
     /// Ends the input of a command, and reads its output.
-    pub async fn resume(&self, UngreetedCommand { channel, early }: UngreetedCommand, live: HostLog<'_>) -> HostOutcome {
+    pub async fn resume(
+        &self,
+        UngreetedCommand { channel, early }: UngreetedCommand,
+        live: HostLog<'_>,
+    ) -> HostOutcome {
         let _ = timeout(EXIT_TIMEOUT, channel.eof()).await;
         let running = RunningCommand { early, ..RunningCommand::new(*self, channel, true, live) };
         Box::pin(running.run(None, Instant::now() + self.limits.timeout)).await

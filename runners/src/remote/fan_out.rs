@@ -29,17 +29,21 @@ pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask
     let plain = HostRunner { run, task: &task, limits, has_labels: hosts.len() > 1, downloaded: &AtomicU64::new(0) };
     let leave = &CancellationToken::new();
     let cleanup = Cleanup::new(task.removal());
-    let durable = &DurableHosts { durable: HostRunner { limits: durable_limits, ..plain }, plain, leave, cleanup: &cleanup };
+    let durable =
+        &DurableHosts { durable: HostRunner { limits: durable_limits, ..plain }, plain, leave, cleanup: &cleanup };
     if task.is_durable {
         run.live.share(plain.has_labels);
     }
     let serve = |(at, host): (usize, Destination)| async move {
         let key = host.key.clone();
-        let served = if plain.task.is_durable { Box::pin(durable.run(host)).await } else { Ok(Box::pin(plain.run(host)).await) };
+        let served =
+            if plain.task.is_durable { Box::pin(durable.run(host)).await } else { Ok(Box::pin(plain.run(host)).await) };
         (at, served.map(|outcome| (key, outcome)))
     };
     let concurrency = if task.parallel { options.ssh.max_parallel.max(1) } else { 1 };
-    let mut running = Box::pin(stream::iter(hosts.into_iter().enumerate().map(serve)).buffer_unordered(concurrency).collect::<Vec<_>>());
+    let mut running = Box::pin(
+        stream::iter(hosts.into_iter().enumerate().map(serve)).buffer_unordered(concurrency).collect::<Vec<_>>(),
+    );
     let handover = run.stop.handover();
     let mut stop = run.stop.clone();
     let mut stopped = None;

@@ -137,7 +137,11 @@ impl<'a> HostRunner<'a> {
     }
 
     /// Creates the workspace on the host. The error is the host's outcome.
-    pub async fn send_files(&self, session: HostSession<'_>, workspace: &mut Workspace<'a>) -> Result<(), Box<HostOutcome>> {
+    pub async fn send_files(
+        &self,
+        session: HostSession<'_>,
+        workspace: &mut Workspace<'a>,
+    ) -> Result<(), Box<HostOutcome>> {
         let sent = self.limits.apply(self.fill_workspace(session, workspace)).await;
         let has_answered =
             matches!(sent, Ok(Err(UploadError::Failed(..) | UploadError::Taken(_) | UploadError::NoShell(..))));
@@ -152,7 +156,12 @@ impl<'a> HostRunner<'a> {
     }
 
     /// Stores the output files, and then `removes` the workspace. Returns `None` if the execution is stopped meanwhile.
-    pub async fn fetch_files(&self, session: HostSession<'_>, workspace: &Workspace<'_>, removes: bool) -> Option<HostFiles> {
+    pub async fn fetch_files(
+        &self,
+        session: HostSession<'_>,
+        workspace: &Workspace<'_>,
+        removes: bool,
+    ) -> Option<HostFiles> {
         let download = Download { run: self.run, label: self.label(session.host), total: self.downloaded, removes };
         self.limits.stop.run_until_cancelled(Box::pin(download.fetch(session.connection, workspace))).await
     }
@@ -172,11 +181,7 @@ impl<'a> HostRunner<'a> {
     }
 
     /// Uploads the files to the first directory that takes them, and sets `workspace` to it. Returns the first error if none does.
-    async fn fill_workspace(
-        &self,
-        session: HostSession<'_>,
-        workspace: &mut Workspace<'a>,
-    ) -> Result<(), UploadError> {
+    async fn fill_workspace(&self, session: HostSession<'_>, workspace: &mut Workspace<'a>) -> Result<(), UploadError> {
         let (connection, proof, mut result) = (session.connection, session.sweep.proof, Ok(()));
         let fits_memory = self.upload(workspace).size <= MAX_BYTES_IN_MEMORY;
         for parent in Vec::from_iter(Workspace::parents(self.task.script.as_ref())) {

@@ -77,7 +77,8 @@ impl Runner for RemoteShell {
         let digest = script.as_ref().map(|script| script.digest.clone()).unwrap_or_default();
         let content = Content { digest, mentions: command.mentions };
         let record = is_durable.then(|| HostRecord::durable(run, &hosts, content)).transpose()?;
-        command.mentions = record.as_ref().and_then(HostRecord::content).map_or(command.mentions, |content| content.mentions);
+        command.mentions =
+            record.as_ref().and_then(HostRecord::content).map_or(command.mentions, |content| content.mentions);
         if hosts.is_empty() {
             return Ok(AttemptOutcome::new(model::Status::Succeeded, earlier));
         }

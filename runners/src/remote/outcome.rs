@@ -66,7 +66,14 @@ pub struct HostFiles {
 
 impl HostOutcome {
     pub fn without_output(end: CommandEnd) -> Self {
-        Self { end, stdout: String::new(), stderr: String::new(), may_still_run: false, files: HostFiles::default(), not_durable: None }
+        Self {
+            end,
+            stdout: String::new(),
+            stderr: String::new(),
+            may_still_run: false,
+            files: HostFiles::default(),
+            not_durable: None,
+        }
     }
 
     pub fn succeeded(&self) -> bool {

@@ -18,11 +18,19 @@ pub enum Entry {
     /// The fingerprint of a route.
     Route(String),
     /// A host that has a line and hasn't [greeted](super::greeting), so it must get no other.
-    Unproven { unproven: String },
+    Unproven {
+        unproven: String,
+    },
     /// A host of a durable attempt that has been told to start its script, or is about to be.
-    Started { started: String, script: Box<StartedScript> },
+    Started {
+        started: String,
+        script: Box<StartedScript>,
+    },
     /// A host of a durable attempt that can't keep the state, so its command ends with the node.
-    Plain { plain: String, node: String },
+    Plain {
+        plain: String,
+        node: String,
+    },
     Content(Content),
 }
 
@@ -94,11 +102,13 @@ impl HostRecord {
         if let Some(obstacle) = &work.obstacle {
             state.obstacles = state.started.keys().map(|host| (host.clone(), obstacle.clone())).collect();
         }
-        let is_same = |host: &&Destination| host.fingerprint(run.execution.id).is_some_and(|it| state.routes.contains(&it));
+        let is_same =
+            |host: &&Destination| host.fingerprint(run.execution.id).is_some_and(|it| state.routes.contains(&it));
         let same = BTreeSet::from_iter(hosts.iter().filter(is_same).map(|host| &host.key));
         if let Some(key) = work.hosts.iter().find(|key| !same.contains(key)) {
             let error = hosts.iter().find(|host| host.key == *key).and_then(|host| host.route.as_ref().err());
-            let changed = || format!("The address, user or jump host of {key} isn't the one with which the script began.");
+            let changed =
+                || format!("The address, user or jump host of {key} isn't the one with which the script began.");
             return Err(AttemptError(error.map_or_else(changed, ToString::to_string)));
         }
         Ok(Self { hosts: work.hosts.clone(), state: Mutex::new(state), stored: tokio::sync::Mutex::default() })

@@ -55,7 +55,14 @@ impl Script {
     /// Stands in for a script that has been started, and is no longer in its pack.
     pub fn missing(parent: Option<String>) -> Self {
         let digest = digest(&[]);
-        Self { parent, directories: Vec::new(), files: Vec::new(), mentions: Mentions::default(), digest, is_step: false }
+        Self {
+            parent,
+            directories: Vec::new(),
+            files: Vec::new(),
+            mentions: Mentions::default(),
+            digest,
+            is_step: false,
+        }
     }
 
     pub fn of_step(step: &StepScript) -> Self {

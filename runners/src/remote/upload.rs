@@ -185,5 +185,8 @@ fn creation(workspace: &Workspace<'_>) -> String {
         format!(r#"own={path}; mkdir -p -- "${{own%/*}}/"; mkdir -- "$own" || exit {TAKEN}; "#)
     });
     let removal = workspace.removal();
-    format!("set -e; umask 077; {claim}undo() {{ [ $? = 0 ] || {removal}; }}; trap undo EXIT; mkdir {}; ", workspace.directory)
+    format!(
+        "set -e; umask 077; {claim}undo() {{ [ $? = 0 ] || {removal}; }}; trap undo EXIT; mkdir {}; ",
+        workspace.directory
+    )
 }

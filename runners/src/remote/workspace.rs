@@ -48,7 +48,10 @@ impl<'a> Workspace<'a> {
     }
 
     pub fn paths(&self) -> WorkspacePaths {
-        WorkspacePaths { directory: self.directory.clone(), script_directory: self.script_directory().map(str::to_owned) }
+        WorkspacePaths {
+            directory: self.directory.clone(),
+            script_directory: self.script_directory().map(str::to_owned),
+        }
     }
 
     pub fn at(self, paths: &WorkspacePaths) -> Self {

@@ -24,7 +24,10 @@ pub enum PrefetchOutcome {
 
 /// Reads the secrets of an execution. Fails with [`DomainError::Superseded`] if it now waits for their source.
 pub async fn prefetch(shared: &Shared, execution: &Execution) -> Result<PrefetchOutcome, DomainError> {
-    if !shared.services.secret_resolver.has_sources() || executions::is_external(execution) || execution.awaits_adoption() {
+    if !shared.services.secret_resolver.has_sources()
+        || executions::is_external(execution)
+        || execution.awaits_adoption()
+    {
         return Ok(PrefetchOutcome::Skipped);
     }
     match Box::pin(fetch(shared, execution)).await {

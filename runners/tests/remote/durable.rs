@@ -26,7 +26,8 @@ use super::{here, log_in_to, pid_in};
 use crate::common::Bed;
 
 /// Ends once it finds the file `go`, or the test is over.
-const JOB: &str = "echo >>runs; echo before; echo $$ >pid; while [ -e job ] && [ ! -e go ]; do sleep 0.1; done; echo after";
+const JOB: &str =
+    "echo >>runs; echo before; echo $$ >pid; while [ -e job ] && [ ! -e go ]; do sleep 0.1; done; echo after";
 
 struct Host {
     sshd: Sshd,
@@ -118,7 +119,8 @@ impl Host {
         adjust(&self.sshd, &mut options);
         let (session, on_session) = watch::channel(Some(Session { node: "n2".to_owned(), epoch: 2 }));
         let services = &self.bed.services;
-        let pool = Worker::new(services.clone(), options, self.bed.tokens.clone(), on_session.into(), Registry::default());
+        let pool =
+            Worker::new(services.clone(), options, self.bed.tokens.clone(), on_session.into(), Registry::default());
         let pool = tokio::spawn(async { pool.run(CancellationToken::new()).await.unwrap() });
         domain::executions::update(services, id, |execution, now| Ok(adoption::offer(execution, now))).await.unwrap();
         // The first pool drops a job for an execution that it still has.
@@ -140,7 +142,11 @@ fn adjust(sshd: &Sshd, options: &mut RunnerOptions) {
 /// Returns the execution's directories on a host that shares them with this machine.
 fn directories(id: Id) -> Vec<PathBuf> {
     let entries = ["/var/tmp", "/tmp", "/dev/shm"].into_iter().flat_map(|parent| std::fs::read_dir(parent).unwrap());
-    entries.flatten().map(|entry| entry.path()).filter(|path| path.to_string_lossy().contains(&id.to_string())).collect()
+    entries
+        .flatten()
+        .map(|entry| entry.path())
+        .filter(|path| path.to_string_lossy().contains(&id.to_string()))
+        .collect()
 }
 
 fn supervisor(id: Id) -> String {
@@ -233,7 +239,8 @@ async fn abandoned_result_says_what_the_host_has_done() {
         let commands = host.sshd.commands();
         host.sshd.drop_connections();
         if runs > 1 {
-            eventually("the node watches the job", || async { (host.sshd.commands() > commands + 1).then_some(()) }).await;
+            eventually("the node watches the job", || async { (host.sshd.commands() > commands + 1).then_some(()) })
+                .await;
             assert_eq!(host.bed.read(id).await.status, Status::Running, "{event}");
             output("kill", &["-KILL", &pid]);
         }
@@ -241,6 +248,15 @@ async fn abandoned_result_says_what_the_host_has_done() {
         assert!(status == Status::Abandoned && result["error"].as_str().unwrap().contains(event), "{event}: {result}");
         assert!(result["may_still_run"].is_null() && host.runs() == runs, "{event}: {result}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn host_without_a_process_table_signals_its_script_but_confirms_nothing() {
+    let Some(host) = Host::with("mount -t tmpfs none /proc", "", "ALL").await else { return };
+    let (id, pid) = host.start(json!({"cmd": "exec sh job", "timeout": 3})).await;
+    let (status, result) = host.end(id).await;
+    assert!(status == Status::Timeout && result["may_still_run"] == true && !is_alive(pid), "{result}");
+    directories(id).iter().for_each(|directory| std::fs::remove_dir_all(directory).unwrap());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -252,6 +268,7 @@ async fn host_that_stays_unreachable_may_still_run_the_script() {
     let (status, result) = host.end(id).await;
     assert!(status == Status::Abandoned && result["may_still_run"] == true, "{result}");
     assert!(result["error"].as_str().unwrap().contains("stayed unreachable"), "{result}");
+    directories(id).iter().for_each(|directory| std::fs::remove_dir_all(directory).unwrap());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -278,11 +295,25 @@ async fn command_cannot_tell_that_it_is_durable() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn daemon_that_keeps_printing_neither_uses_up_the_time_limit_nor_is_ended() {
+    let Some(host) = Host::new().await else { return };
+    let cmd = "while [ -e job ]; do echo tick; sleep 0.1; done & echo $! >pid";
+    let (id, daemon) = host.start(json!({"cmd": cmd, "timeout": 8})).await;
+    let (status, result) = host.end(id).await;
+    let ticks = result["stdout"].as_str().unwrap().lines().count();
+    assert!(status == Status::Succeeded && ticks < 80 && is_alive(daemon), "{result}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn end_of_the_output_survives_the_limit_and_a_full_disk() {
     let Some(host) = Host::with("mount -t tmpfs -o size=12m none /var/tmp", "", "ALL").await else { return };
     let result = host.run(json!({"cmd": "seq 3000000; du -ms /var/tmp 2>/dev/null | cut -f 1 >&2"})).await;
     let stdout = result["stdout"].as_str().unwrap();
-    assert!(stdout.starts_with("1\n2\n") && stdout.contains("\n2999999\n3000000\n"), "{}", &stdout[stdout.len() - 300..]);
+    assert!(
+        stdout.starts_with("1\n2\n") && stdout.contains("\n2999999\n3000000\n"),
+        "{}",
+        &stdout[stdout.len() - 300..]
+    );
     assert!(stdout.ends_with("or more were written]") && result["succeeded"] == true, "{}", result["stderr"]);
 
     let fill = "cat /dev/zero >/var/tmp/full; echo $?";
@@ -305,7 +336,9 @@ async fn host_that_cannot_keep_the_state_runs_the_command_once_and_says_so() {
     ] {
         let Some(host) = Host::with(mounts, config, rights).await else { return };
         host.go();
-        let result = host.run(json!({ "sudo": sudo })).await;
+        let id = host.bed.request("core.remote", host.parameters(json!({ "sudo": sudo }))).await.id;
+        let (_, result) = host.end(id).await;
+        eventually("nothing is left", || async { directories(id).is_empty().then_some(()) }).await;
         assert!(result["not_durable"].as_str().is_some_and(|text| text.contains(reason)), "{reason}: {result}");
         assert_eq!((host.runs(), &result["stdout"]), (1, &json!("before\nafter")), "{reason}: {result}");
     }

@@ -121,7 +121,9 @@ impl JobDecider {
         // Polls of outside systems, and further tries to adopt an attempt, are enqueued nowhere else. Each is new, unless it is
         // late and its job may still wait.
         let poll_at = match job {
-            Job::Execution { hint: Some(execution), .. } if is_external(execution) || execution.awaits_adoption() => execution.check_at,
+            Job::Execution { hint: Some(execution), .. } if is_external(execution) || execution.awaits_adoption() => {
+                execution.check_at
+            }
             _ => None,
         };
         if poll_at.is_some_and(|at| at > time.saturating_sub(self.backoff.first)) {

@@ -59,7 +59,8 @@ pub fn decide(execution: &Execution, live: Option<&[Session]>, now: Timestamp) -
     match &execution.claim {
         // Without a runner, a cancellation ends like that of any other lost attempt.
         _ if execution.awaits_adoption() => {
-            let is_overdue = execution.status == Status::Canceling && now.saturating_duration_since(since) >= STOP_TIMEOUT;
+            let is_overdue =
+                execution.status == Status::Canceling && now.saturating_duration_since(since) >= STOP_TIMEOUT;
             if is_overdue { Decision::Complete(end) } else { Decision::Keep }
         }
         // The system may be gone for good.

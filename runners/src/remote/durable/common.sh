@@ -60,7 +60,8 @@ copy() {
 }
 
 pause() {
-    [ "${s_ticks:-0}" -lt 150 ] && sleep 0.2 || sleep 1
+    # Not every `sleep` takes fractions.
+    { [ "${s_ticks:-0}" -lt 150 ] && sleep 0.2; } || sleep 1
 }
 
 tick() {

@@ -50,7 +50,9 @@ impl DurableHosts<'_> {
         match Box::pin(DurableHost::new(&self.durable, host, sweep).run(self.leave, self.cleanup)).await {
             Ending::Ended(outcome) => Ok(*outcome),
             Ending::Left(obstacle) => Err(Left(obstacle)),
-            Ending::NotDurable(connection, reason) => Ok(Box::pin(self.fall_back(connection, host, sweep, reason, None)).await),
+            Ending::NotDurable(connection, reason) => {
+                Ok(Box::pin(self.fall_back(connection, host, sweep, reason, None)).await)
+            }
             Ending::Ungreeted(connection, command) => {
                 Ok(Box::pin(self.fall_back(connection, host, sweep, FORCED_COMMAND, Some(command))).await)
             }
@@ -73,7 +75,8 @@ impl DurableHosts<'_> {
             return HostOutcome::without_output(CommandEnd::Failed(format!("The start can't be recorded: {error}")));
         }
         if let Some(command) = ungreeted {
-            let outcome = self.await_ungreeted(HostSession { connection: &connection, host, limits, sweep }, *command).await;
+            let outcome =
+                self.await_ungreeted(HostSession { connection: &connection, host, limits, sweep }, *command).await;
             if !sweep.proof.is_given() {
                 return HostOutcome { not_durable: Some(reason), ..outcome };
             }
@@ -98,7 +101,10 @@ impl DurableHosts<'_> {
     async fn end_lost_command(&self, destination: Destination) -> HostOutcome {
         let HostRunner { run, task, .. } = self.plain;
         let node = task.record.node_of(&destination.key);
-        let error = node.map_or_else(|| "The node was lost before the host had answered.".to_owned(), |node| lost_runner_error(&node));
+        let error = node.map_or_else(
+            || "The node was lost before the host had answered.".to_owned(),
+            |node| lost_runner_error(&node),
+        );
         let mut unconfirmed = BTreeSet::from([destination.key.clone()]);
         stop_on_hosts(run, vec![destination], &task.command, &task.removal(), &mut unconfirmed).await;
         HostOutcome {

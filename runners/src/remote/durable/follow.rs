@@ -68,7 +68,8 @@ impl DurableHost<'_> {
             FinalState::Late => (timed_out, !session.sweep.run(session.connection).await),
             FinalState::Rebooted => (abandoned(session, "rebooted before the script had ended"), false),
             FinalState::Missing => {
-                let end = abandoned(session, &format!("has lost the script's directory, {}/{}", script.parent, script.name));
+                let end =
+                    abandoned(session, &format!("has lost the script's directory, {}/{}", script.parent, script.name));
                 (end, !self.outlast(session, script).await)
             }
             FinalState::Unsupervised => {
@@ -90,7 +91,7 @@ impl DurableHost<'_> {
         }
     }
 
-    async fn read_read_to_end(&mut self, channel: &mut ScriptChannel) -> Result<(), Interruption> {
+    async fn read_to_end(&mut self, channel: &mut ScriptChannel) -> Result<(), Interruption> {
         while !matches!(self.next(channel).await?, Message::Ended(_)) {}
         Ok(())
     }
@@ -104,7 +105,7 @@ impl DurableHost<'_> {
         end: CommandEnd,
     ) -> Result<Conclusion, Interruption> {
         // Output that isn't read meanwhile would block the connection.
-        let mut ended = pin!(futures::future::maybe_done(self.read_read_to_end(channel)));
+        let mut ended = pin!(futures::future::maybe_done(self.read_to_end(channel)));
         let mut is_swept = false;
         // The first sweep may come before the script's first process.
         for _ in 0..2 {

@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use domain::executions::wait::permits::unconfirmed::MIN_LOGIN_INTERVAL;
 use model::{Backoff, OutputType};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::channel::ScriptChannel;
 use super::cleanup::{Cleanup, HostCleanup};
 use super::contact::{LostContact, Reaction};
-use super::follow::Conclusion;
 use super::output::ScriptOutput;
+use super::settle::Settled;
 use super::started::{Form, StartedScript};
 use crate::live_output::STREAM_LIMIT;
 use crate::remote::exec::{HostSession, UngreetedCommand};
@@ -26,7 +25,6 @@ const MAX_BACKOFF: Duration = Duration::from_secs(4);
 const MAX_DROPPED_LOGINS: u32 = 2;
 /// Size that the host keeps of a stream beyond the node's limits.
 const OUTPUT_MARGIN: u64 = 64 << 10;
-const MAX_REFUSAL_CHARS: usize = 1000;
 
 /// The end of this node's work on a host.
 pub enum Ending {
@@ -115,10 +113,15 @@ impl<'a> DurableHost<'a> {
             let cause = match self.connect().await {
                 None => return self.ended(CommandEnd::Stopped, false),
                 Some(Ok(connection)) => match Box::pin(self.visit(&connection)).await {
-                    Ok((outcome, channel)) => return self.conclude(connection, channel, outcome, cleanup),
+                    Ok(settled) => return self.conclude(connection, settled, cleanup),
                     Err(Interruption::ConnectionLost) => "The connection was lost".to_owned(),
-                    Err(Interruption::Ended(outcome)) => return self.conclude(connection, None, outcome, cleanup),
-                    Err(Interruption::NotDurable(reason)) => return Ending::NotDurable(connection, reason),
+                    Err(Interruption::Ended(outcome)) => {
+                        return self.conclude(connection, Settled { outcome, channel: None }, cleanup);
+                    }
+                    Err(Interruption::NotDurable(reason)) => {
+                        cleanup.add(self.host_cleanup());
+                        return Ending::NotDurable(connection, reason);
+                    }
                     Err(Interruption::Ungreeted(command)) => return Ending::Ungreeted(connection, command),
                 },
                 Some(Err(error)) => {
@@ -149,7 +152,9 @@ impl<'a> DurableHost<'a> {
         }
         let stop = &self.runner.limits.stop;
         // Only a host that has greeted has a spare channel. A launch can be repeated, so it is its own test of the connection.
-        if let Some(kept) = (!stop.is_cancelled()).then(|| client.take_with_spare(route, self.runner.task.reuse)).flatten() {
+        if let Some(kept) =
+            (!stop.is_cancelled()).then(|| client.take_with_spare(route, self.runner.task.reuse)).flatten()
+        {
             proof.give();
             self.is_connection_unconfirmed = true;
             return Some(Ok(kept));
@@ -157,11 +162,8 @@ impl<'a> DurableHost<'a> {
         stop.run_until_cancelled(connecting).await
     }
 
-    /// Does all that is left to do on this connection. Also returns the channel on which the host waits for the last word.
-    async fn visit(
-        &mut self,
-        connection: &Connection,
-    ) -> Result<(Box<HostOutcome>, Option<Box<ScriptChannel>>), Interruption> {
+    /// Does all that is left to do on this connection.
+    async fn visit(&mut self, connection: &Connection) -> Result<Settled, Interruption> {
         let session = HostSession { connection, host: self.host, limits: self.runner.limits, sweep: self.sweep };
         loop {
             let mut channel = match self.started.clone() {
@@ -181,78 +183,25 @@ impl<'a> DurableHost<'a> {
         }
     }
 
-    /// Completes the outcome of a script. Returns `None` if the host has refused its form, so that another one follows.
-    async fn settle(
-        &mut self,
-        session: HostSession<'_>,
-        channel: Box<ScriptChannel>,
-        script: &StartedScript,
-        Conclusion { end, may_still_run }: Conclusion,
-    ) -> Result<Option<(Box<HostOutcome>, Option<Box<ScriptChannel>>)>, Interruption> {
-        let runner = self.runner;
-        let command = &runner.task.command;
-        let workspace = runner.workspace_at(&script.workspace);
-        let is_rejected = self.form == Form::LoginShell
-            && matches!(end, CommandEnd::Exited(_))
-            && self.output.is_rejection_of(&self.form.line(command, &workspace).text);
-        let sudo = self.form.sudo_call().filter(|_| end == CommandEnd::Exited(1));
-        let has_files = command.mentions.output_directory && end.has_files() && !may_still_run;
-        let mut channel = Some(channel);
-        // The host may allow only one command at a time.
-        if let Some(channel) = channel.take_if(|_| is_rejected || sudo.is_some() || has_files) {
-            channel.close().await;
-        }
-        if is_rejected {
-            self.output = new_output(runner, self.host, self.sweep);
-            self.begin_again(Form::Sh);
-            return Ok(None);
-        }
-        let refusal = match sudo {
-            Some(call) => timeout(session.limits.timeout, call.check(session.connection, &workspace)).await.ok().flatten(),
-            None => None,
-        };
-        let files = if has_files && refusal.is_none() { runner.fetch_files(session, &workspace, false).await } else { None };
-        if channel.is_none() && session.connection.is_closed() {
-            return Err(Interruption::ConnectionLost);
-        }
-        let output = std::mem::replace(&mut self.output, new_output(runner, self.host, self.sweep));
-        let outcome = HostOutcome { may_still_run, files: files.unwrap_or_default(), ..output.finish(end) };
-        match sudo.zip(refusal).and_then(|(call, refusal)| call.next(&refusal, &outcome)) {
-            Some(call) if call.needs_terminal => Err(Interruption::NotDurable("sudo requires a terminal (requiretty).")),
-            Some(call) => {
-                self.refusals.extend(outcome.stderr.chars().take(MAX_REFUSAL_CHARS));
-                self.begin_again(Form::Sudo { resets_environment: call.resets_environment });
-                Ok(None)
-            }
-            None => Ok(Some((Box::new(outcome), channel))),
-        }
-    }
-
-    fn begin_again(&mut self, form: Form) {
-        self.form = form;
-        self.started = None;
-    }
-
-    fn conclude(
-        &self,
-        connection: Connection,
-        channel: Option<Box<ScriptChannel>>,
-        outcome: Box<HostOutcome>,
-        cleanup: &Cleanup,
-    ) -> Ending {
+    fn conclude(&self, connection: Connection, Settled { outcome, channel }: Settled, cleanup: &Cleanup) -> Ending {
         let is_reusable = matches!(outcome.end, CommandEnd::Exited(_)) && outcome.files.error.is_none();
         let connection = if is_reusable { self.sweep.client.keep(connection) } else { Some(connection) };
         if !outcome.may_still_run && self.sweep.proof.is_given() {
-            cleanup.add(HostCleanup { host: self.host.to_owned(), route: self.sweep.route.clone(), channel, connection });
+            cleanup.add(HostCleanup { channel, connection, ..self.host_cleanup() });
         }
         Ending::Ended(outcome)
+    }
+
+    fn host_cleanup(&self) -> HostCleanup {
+        HostCleanup { host: self.host.to_owned(), route: self.sweep.route.clone(), channel: None, connection: None }
     }
 
     /// Waits until the next try. Returns the ending if there is to be none.
     async fn lose_contact(&mut self, cause: &str) -> Option<Ending> {
         let runner = self.runner;
         let host = self.host;
-        let (since, backoff) = self.lost.get_or_insert_with(|| (Instant::now(), Backoff::new(MIN_BACKOFF, MAX_BACKOFF)));
+        let (since, backoff) =
+            self.lost.get_or_insert_with(|| (Instant::now(), Backoff::new(MIN_BACKOFF, MAX_BACKOFF)));
         let delay = backoff.next_delay();
         let contact = LostContact {
             duration: since.elapsed(),
@@ -289,8 +238,11 @@ impl<'a> DurableHost<'a> {
     }
 
     fn ended(&mut self, end: CommandEnd, may_still_run: bool) -> Ending {
-        let output = std::mem::replace(&mut self.output, new_output(self.runner, self.host, self.sweep));
-        Ending::Ended(Box::new(HostOutcome { may_still_run, ..output.finish(end) }))
+        Ending::Ended(Box::new(HostOutcome { may_still_run, ..self.take_output().finish(end) }))
+    }
+
+    pub(super) fn take_output(&mut self) -> ScriptOutput<'a> {
+        std::mem::replace(&mut self.output, new_output(self.runner, self.host, self.sweep))
     }
 
     pub(super) fn output_limit(&self) -> u64 {

@@ -21,9 +21,17 @@ impl<'a> DurableHost<'a> {
     /// Starts the script, unless another node has taken over.
     pub(super) async fn launch(&mut self, session: HostSession<'_>) -> Result<Box<ScriptChannel>, Interruption> {
         let runner = self.runner;
-        if runner.task.script.as_ref().zip(runner.task.record.content()).is_some_and(|(now, then)| now.digest != then.digest) {
+        if runner
+            .task
+            .script
+            .as_ref()
+            .zip(runner.task.record.content())
+            .is_some_and(|(now, then)| now.digest != then.digest)
+        {
             let error = "Not started. The script has changed in its pack since this execution began on another node.";
-            return Err(Interruption::Ended(Box::new(HostOutcome::without_output(CommandEnd::Failed(error.to_owned())))));
+            return Err(Interruption::Ended(Box::new(HostOutcome::without_output(CommandEnd::Failed(
+                error.to_owned(),
+            )))));
         }
         let mut workspace = runner.workspace(crate::remote::DIRECTORY);
         let mut files = runner.upload(&workspace).as_commands(&workspace);

@@ -56,7 +56,7 @@ keep() {
 
 # Sets `s_now` in hundredths of a second. Without /proc, each call counts as a second.
 read_clock() {
-    if read -r s_uptime s_word </proc/uptime; then
+    if read -r s_uptime _ </proc/uptime; then
         s_now=${s_uptime%.*}${s_uptime#*.}
     else
         s_now=$((${s_now:-0} + 100))
@@ -77,8 +77,6 @@ sweep() {
 enforce_limit() {
     exec >/dev/null 3<&- 4<&-
     trap '' HUP INT TERM
-    read_clock
-    s_began=$s_now
     while [ $(((s_now - s_began) / 100)) -lt "$s_limit" ]; do
         sleep 1
         read_clock
@@ -94,18 +92,24 @@ follow() {
     done
 }
 
-# Interrupts the wait for the output once it has been silent for a second, because a daemon may hold it open.
+# Interrupts the wait for the output, because a daemon may hold it open. That is once it has been silent for about a second,
+# and at the latest after a minute, or after half of the time that is left.
 limit_wait() {
     exec >/dev/null
-    pause
-    s_last='' s_rounds=0
-    while s_size=$(wc -c "$s_dir/stdout" "$s_dir/stderr") && [ "$s_size" != "$s_last" ] && [ $s_rounds -lt 60 ]; do
-        s_last=$s_size s_rounds=$((s_rounds + 1))
-        sleep 1
+    read_clock
+    s_since=$s_now s_last='' s_silent=0
+    s_most=$(((s_limit - (s_now - s_began) / 100) / 2))
+    [ $s_most -lt 60 ] || s_most=60
+    while pause && s_size=$(wc -c "$s_dir/stdout" "$s_dir/stderr"); do
+        if [ "$s_size" = "$s_last" ]; then s_silent=$((s_silent + 1)); else s_last=$s_size s_silent=0; fi
+        read_clock
+        if [ $s_silent = 4 ] || [ $(((s_now - s_since) / 100)) -gt $s_most ]; then break; fi
     done
     while kill -s USR1 $$; do sleep 1; done
 }
 
+read_clock
+s_began=$s_now
 keep stdout & s_stdout=$!
 keep stderr & s_stderr=$!
 enforce_limit & s_clock=$!

@@ -12,7 +12,10 @@ const MAX_MESSAGE_BYTES: usize = 1024;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Message {
     /// The host waits for "go".
-    Ready { parent: String, boot: String },
+    Ready {
+        parent: String,
+        boot: String,
+    },
     /// The files that came with the program can't be written.
     NoFiles,
     /// No directory can hold the script's state.
@@ -67,7 +70,9 @@ impl Parser {
                     found.extend(parse(&String::from_utf8_lossy(&text[..length])));
                     self.held.drain(..=self.opening.len() + length);
                 }
-                None if text.len() > MAX_MESSAGE_BYTES => found.push_back(Message::Data(std::mem::take(&mut self.held))),
+                None if text.len() > MAX_MESSAGE_BYTES => {
+                    found.push_back(Message::Data(std::mem::take(&mut self.held)))
+                }
                 None => return,
             }
         }

@@ -48,7 +48,9 @@ impl Program {
     pub fn launch(launch: &Launch<'_>) -> Self {
         let Launch { task, line, .. } = launch;
         let text_of = |bytes: Option<&Bytes>| String::from_utf8_lossy(bytes.map_or(&[], |bytes| bytes)).into_owned();
-        let sweep = |mode| sweep::arguments(Command::MARK, &task.command.execution.to_string(), Purpose::End(launch.grace), mode);
+        let sweep = |mode| {
+            sweep::arguments(Command::MARK, &task.command.execution.to_string(), Purpose::End(launch.grace), mode)
+        };
         let variables = [
             ("s_name", launch.name.to_owned()),
             ("s_parents", PARENTS.join(" ")),

@@ -63,7 +63,9 @@ impl KeptConnections {
         if reuse == Reuse::Renew {
             idle.retain(|kept| kept.connection.route != *route);
         }
-        let at = idle.iter().rposition(|kept| kept.connection.reuse == reuse && kept.connection.route == *route && accepts(&kept.connection))?;
+        let at = idle.iter().rposition(|kept| {
+            kept.connection.reuse == reuse && kept.connection.route == *route && accepts(&kept.connection)
+        })?;
         Some(*idle.remove(at).connection)
     }
 
@@ -75,7 +77,9 @@ impl KeptConnections {
         let mut idle = self.idle.lock();
         if idle.len() >= MAX_KEPT {
             // A workflow that displaced its own connections would lose each one before its next task needs it.
-            let Some(oldest) = idle.iter().position(|kept| kept.connection.reuse != connection.reuse) else { return Some(connection) };
+            let Some(oldest) = idle.iter().position(|kept| kept.connection.reuse != connection.reuse) else {
+                return Some(connection);
+            };
             idle.remove(oldest);
         }
         let (all, expiry) = (Arc::downgrade(&self.idle), Instant::now() + IDLE_TTL);

@@ -70,7 +70,11 @@ pub async fn append_output_at_end(
 }
 
 /// Returns the next few stored chunks, and moves `position` behind them.
-pub async fn output_from(services: &Services, execution: Id, position: &mut OutputPosition) -> Result<Vec<OutputChunk>> {
+pub async fn output_from(
+    services: &Services,
+    execution: Id,
+    position: &mut OutputPosition,
+) -> Result<Vec<OutputChunk>> {
     let from = Condition::Ge("seq", i64::try_from(position.seq).unwrap_or(i64::MAX).into());
     let query = Query::eq("execution_id", execution).and(from).order(Order::Asc("seq")).limit(PAGE_SIZE);
     let found = services.store.find_all::<OutputChunk>(&query).await?;

@@ -70,7 +70,8 @@ pub async fn refusal_of_late_start(services: &Services, execution: &Execution) -
         Some(Verdict::Start) => return Ok(None),
         Some(Verdict::Refuse(reason)) => reason,
         Some(Verdict::Wait | Verdict::Reselect(_) | Verdict::Ask(_)) | None => {
-            "Its node was lost just before the start, and its window, hosts or approved content have changed since.".to_owned()
+            "Its node was lost just before the start, and its window, hosts or approved content have changed since."
+                .to_owned()
         }
     };
     Ok(Some(format!("{NOT_STARTED}{reason}")))

@@ -7,12 +7,12 @@ use model::{Execution, Id, Status, StatusChange};
 
 use super::check::Checked;
 use super::render::Rendered;
-use crate::executions::run::adoption;
 use crate::executions::admit::choices::OnMiss;
 use crate::executions::admit::hosts::HostRequest;
 use crate::executions::admit::{AdmittedExecution, Origin, firing};
 use crate::executions::basis::secret_defaults::SecretDefaults;
 use crate::executions::record::{draft, hosts, secrets};
+use crate::executions::run::adoption;
 use crate::executions::set_error;
 use crate::executions::wait::{approval, waits};
 use crate::secrets::masking::Masker;
