@@ -4,6 +4,7 @@
 
 mod alerts;
 mod cluster;
+mod cluster_durable;
 mod cluster_members;
 mod cluster_packs;
 mod cluster_pools;

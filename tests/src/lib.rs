@@ -18,6 +18,7 @@ pub mod npm;
 pub mod oversized;
 pub mod recorded;
 pub mod repo;
+pub mod rollout;
 pub mod smtp;
 pub mod wheels;
 

@@ -6,6 +6,7 @@ pub mod bed;
 mod choices;
 mod cleanup;
 mod control;
+mod durable_steps;
 mod editions;
 mod examples;
 mod flow_control;
