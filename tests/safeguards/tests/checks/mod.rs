@@ -80,6 +80,12 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
             holds::on_run(world, work)
         }
         Change::Completed => {
+            let is_durable = work.runner_type == crate::scenario::REMOTE_RUNNER;
+            require!(
+                !is_durable || work.status != model::Status::Abandoned,
+                "outlives-its-node",
+                "{work} was abandoned"
+            );
             admission::on_completion(world, work)?;
             teams::on_completion(world, work)?;
             cleanup::on_completion(world, work)?;

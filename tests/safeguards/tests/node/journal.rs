@@ -44,6 +44,8 @@ pub struct Journal {
     entries: Mutex<Vec<(Timestamp, Entry)>>,
     /// The executions that the rules for failures have requested.
     alarms: Mutex<Vec<Execution>>,
+    /// The state on the hosts: the durable executions that have started, with the status of those that have ended.
+    pub scripts: Mutex<std::collections::HashMap<Id, Option<Status>>>,
 }
 
 impl Journal {

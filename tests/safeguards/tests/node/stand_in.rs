@@ -1,9 +1,14 @@
 //! The runner of the generated actions. It records that it ran, and ends as its parameter `behavior` says.
+//!
+//! Work on hosts is durable: after a crash, it is found again instead of being started.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use domain::executions::run::remote_work;
+use domain::secrets::masking::SecretTexts;
+use model::execution::remote_work::RemoteWork;
 use model::{Id, Status};
 use parking_lot::Mutex;
 use runners::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
@@ -16,8 +21,8 @@ use crate::scenario::{Behavior, LIST_HOSTS, SCRIPT};
 /// It replaces a real runner, because registration lets only those receive files.
 pub const RUNNER_TYPE: &str = r#"{"name": "local-shell-cmd", "runner_module": "stand_in", "runner_parameters": {}}"#;
 
-pub const REMOTE_TYPE: &str =
-    r#"{"name": "remote-shell-cmd", "runner_module": "stand_in", "runner_parameters": {"hosts": {"type": "string"}}}"#;
+pub const REMOTE_TYPE: &str = r#"{"name": "remote-shell-cmd", "runner_module": "stand_in",
+    "runner_parameters": {"hosts": {"type": "string"}, "durable": {"type": "boolean"}}}"#;
 
 pub struct StandIn {
     journal: Arc<Journal>,
@@ -48,6 +53,32 @@ impl Runner for StandIn {
         if run.execution.action == LIST_HOSTS {
             return Ok(AttemptOutcome::new(Status::Succeeded, parameters));
         }
+        let known = self.journal.scripts.lock().get(&id).copied();
+        if known.is_none() {
+            self.start(run, &parameters).await?;
+        }
+        let status = match (known.flatten(), serde_json::from_value(parameters["behavior"].clone())?) {
+            (Some(status), _) => status,
+            (None, Behavior::Succeed) => Status::Succeeded,
+            (None, Behavior::Fail) => Status::Failed,
+            (None, Behavior::Hold) => {
+                let (sender, finished) = oneshot::channel();
+                self.held.lock().insert(id, sender);
+                tokio::select! {
+                    status = finished => status?,
+                    reason = run.stop.next() => reason.status(),
+                }
+            }
+        };
+        self.journal.scripts.lock().entry(id).and_modify(|known| *known = Some(status));
+        // Like a careless script, it repeats its secrets in its result.
+        Ok(AttemptOutcome::new(status, parameters))
+    }
+}
+
+impl StandIn {
+    async fn start(&self, run: &Attempt<'_>, parameters: &Value) -> Result<(), AttemptError> {
+        let id = run.execution.id;
         let mut input: Box<Input> = serde_json::from_value(parameters.clone())?;
         input.principal = serde_json::from_value(run.principal().to_string().into())?;
         input.script = tokio::fs::read_to_string(run.pack_directory().await?.join(SCRIPT)).await?;
@@ -61,20 +92,13 @@ impl Runner for StandIn {
         if let Some(path) = &input.report {
             input.report = Some(tokio::fs::read_to_string(path).await?);
         }
+        if run.execution.adoptable {
+            let hosts = input.hosts.keys().cloned().collect();
+            let work = RemoteWork { hosts, follow_until: Some(run.services.now()), ..RemoteWork::default() };
+            remote_work::record(run.services, run.execution, &work, &SecretTexts::default()).await?;
+            self.journal.scripts.lock().insert(id, None);
+        }
         self.journal.push(run.services.now(), Entry::Ran { id, input });
-        let status = match serde_json::from_value(parameters["behavior"].clone())? {
-            Behavior::Succeed => Status::Succeeded,
-            Behavior::Fail => Status::Failed,
-            Behavior::Hold => {
-                let (sender, finished) = oneshot::channel();
-                self.held.lock().insert(id, sender);
-                tokio::select! {
-                    status = finished => status?,
-                    reason = run.stop.next() => reason.status(),
-                }
-            }
-        };
-        // Like a careless script, it repeats its secrets in its result.
-        Ok(AttemptOutcome::new(status, parameters))
+        Ok(())
     }
 }
