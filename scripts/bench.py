@@ -179,6 +179,12 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         Row("a command on one host among 10,000, against one among ten", "hosts",
             "one host among 10000 against one among 10: # times the time, # times", "{} times as long, {} times the CPU"),
     ]),
+    "remote-steps": (RESULT, [
+        Row("a step on a kept connection with a round trip of 200 ms, against `core.remote`", "remote-steps",
+            "a step against core.remote, with a round trip of 200 ms: # times", "{} times as long"),
+        Row("three steps on 200 hosts, against scripts that end with their node", "remote-steps",
+            "3 steps on 200 hosts against scripts that end with their node: # times", "{} times as long"),
+    ]),
     "cluster": (RESULT, [
         latency(NOOP.label, "cluster-latency", "cluster, POST to terminal state, noop"),
         Row("executions per second, from 48 connections", "cluster-latency", "cluster, executions/s, noop: # (", "{}"),
