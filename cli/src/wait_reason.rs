@@ -13,7 +13,9 @@ pub async fn explain(context: &Context, document: &Value) {
     let status = execution::status(document);
     let may_lack_runner = document.get("pool").is_some() && ["requested", "scheduled", "delayed"].contains(&status);
     let may_lack_database = status == "running" && document["liveaction"]["action_is_workflow"] == true;
-    let may_lack_host = status == "running" && document.get("hosts").is_some();
+    let runner = value::text(&document["action"], "runner_type");
+    let may_lack_host =
+        status == "running" && (execution::is_workflow(document) || runner.starts_with("remote-shell-"));
     if !(may_lack_runner
         || may_lack_database
         || may_lack_host

@@ -17,7 +17,7 @@ pub struct PausedWorkflow {
     pub tasks: BTreeSet<String>,
 }
 
-/// Pauses the workflows that had a running task, and returns them. No node adopts any execution afterwards: a script that
+/// Pauses the workflows that had a running task, and returns them. No running execution starts a script afterwards: one that
 /// the archive shows as not started may have run since.
 pub async fn prepare(store: &dyn Store, now: Timestamp) -> Result<Vec<PausedWorkflow>> {
     let query = unfinished::with_status(unfinished::statuses());
@@ -30,7 +30,10 @@ pub async fn prepare(store: &dyn Store, now: Timestamp) -> Result<Vec<PausedWork
                 let listed = PausedWorkflow { id: root.id, action: root.doc.action, tasks: BTreeSet::new() };
                 paused.entry(listed.id).or_insert(listed).tasks.insert(task_name(&execution).to_owned());
             }
-            if std::mem::take(&mut execution.doc.adoptable) {
+            if execution.adoptable {
+                let has_record = execution.is_under_way_elsewhere();
+                execution.doc.adoptable = has_record;
+                execution.doc.remote_work.iter_mut().for_each(|work| work.is_restored = true);
                 store.update(execution).await?;
             }
         }
@@ -95,10 +98,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn running_script_is_not_adopted_and_only_its_workflow_is_paused() {
+    async fn script_without_a_record_is_not_adopted_and_only_its_workflow_is_paused() {
         let store = SqliteStore::temporary().await.unwrap();
         let rollout = put(&store, "rollout", Status::Running, json!({})).await;
         let script = put(&store, "script", Status::Running, json!({"parent": rollout, "adoptable": true})).await;
+        let record = json!({"parent": rollout, "adoptable": true, "remote_work": {"hosts": ["web1"]}});
+        let started = put(&store, "started", Status::Running, record).await;
         let asking = put(&store, "asking", Status::Running, json!({})).await;
         put(&store, "inquiry", Status::Pending, json!({"parent": asking})).await;
         let external = json!({"parent": asking, "external": {"reference": {}, "checks": 0}});
@@ -108,6 +113,8 @@ mod tests {
         assert_eq!(Vec::from_iter(paused.iter().map(|workflow| workflow.id)), [rollout]);
         let read = async |id| store.read::<Execution>(id).await.unwrap().unwrap().doc;
         assert!(!read(script).await.adoptable);
+        let started = read(started).await;
+        assert!(started.adoptable && started.remote_work.unwrap().is_restored);
         assert!(restore_pause::awaits_decision(&read(rollout).await));
         assert_eq!(read(asking).await.status, Status::Running);
     }

@@ -152,8 +152,10 @@ impl Command {
     fn in_directory(&self, workspace: &Workspace<'_>) -> String {
         let directory = if self.quote_cwd { quote(&self.cwd) } else { self.cwd.clone() };
         let script = workspace.script_call().unwrap_or_default();
+        // A shell that stayed would be ended by the script's `kill 0`, and report that instead of the script's exit code.
+        let exec = if workspace.has_step() && !self.may_use_sudo() { "exec " } else { "" };
         // After `&&`, an empty command is an error.
-        workspace.localize(&format!("cd {directory} || exit; : && {script}{}", self.text))
+        workspace.localize(&format!("cd {directory} || exit; : && {exec}{script}{}", self.text))
     }
 
     fn label(&self) -> String {

@@ -3,6 +3,9 @@
 use std::sync::atomic::AtomicU64;
 
 use futures::{StreamExt, stream};
+use model::Execution;
+use model::execution::CancelMode;
+use store::StoreExt;
 use tokio_util::sync::CancellationToken;
 
 use super::durable::cleanup::Cleanup;
@@ -61,19 +64,30 @@ pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask
     };
     drop(running);
     done.sort_by_key(|(at, _)| *at);
-    let outcomes = match done.into_iter().map(|(_, served)| served).collect() {
+    let outcomes: Vec<_> = match done.into_iter().map(|(_, served)| served).collect() {
         Ok(outcomes) => outcomes,
         Err(Left(obstacle)) => return handover.leave(obstacle),
     };
     if task.is_durable {
         handover.after_result(Box::new(cleanup));
     }
+    let has_stopped_any = outcomes.iter().any(|(_, outcome)| outcome.end == CommandEnd::Stopped);
     let mut ending = combine(run, outcomes).await;
-    // A durable script that has ended just before its node stops keeps its status.
-    if let Some(reason) = stopped.filter(|reason| *reason == StopReason::Cancel || !handover.is_possible()) {
+    let keeps_status = match stopped {
+        // Durable scripts that have ended by themselves keep their status, unless a person has canceled them.
+        _ if !handover.is_possible() || has_stopped_any => false,
+        Some(StopReason::Cancel) => is_canceled_by_timeout(run).await,
+        _ => true,
+    };
+    if let Some(reason) = stopped.filter(|_| !keeps_status) {
         ending.status = reason.status();
     }
     ending
+}
+
+async fn is_canceled_by_timeout(run: &Attempt<'_>) -> bool {
+    let current = Box::pin(run.services.store.read::<Execution>(run.execution.id)).await;
+    current.ok().flatten().is_some_and(|execution| execution.cancel_mode == CancelMode::Timeout)
 }
 
 async fn combine(run: &Attempt<'_>, mut outcomes: Vec<(String, HostOutcome)>) -> AttemptOutcome {

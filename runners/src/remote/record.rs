@@ -69,6 +69,7 @@ struct State {
     follow_until: Option<Timestamp>,
     /// Set for a durable attempt.
     content: Option<Content>,
+    is_restored: bool,
 }
 
 impl HostRecord {
@@ -98,6 +99,7 @@ impl HostRecord {
                 Entry::Content(content) => state.content = Some(content),
             }
         }
+        state.is_restored = work.is_restored;
         state.follow_until = work.follow_until.or(state.follow_until);
         if let Some(obstacle) = &work.obstacle {
             state.obstacles = state.started.keys().map(|host| (host.clone(), obstacle.clone())).collect();
@@ -123,6 +125,11 @@ impl HostRecord {
     /// Returns the content with which a durable attempt has begun.
     pub fn content(&self) -> Option<Content> {
         self.state.lock().content.clone()
+    }
+
+    /// See [`RemoteWork::is_restored`].
+    pub fn is_restored(&self) -> bool {
+        self.state.lock().is_restored
     }
 
     pub fn has_host(&self, host: &str) -> bool {
@@ -216,6 +223,7 @@ impl HostRecord {
             hosts: self.hosts.clone(),
             details: serde_json::json!(entries),
             follow_until: state.follow_until,
+            is_restored: state.is_restored,
             obstacle: state.obstacles.values().next().cloned(),
             ..RemoteWork::default()
         };

@@ -82,6 +82,10 @@ impl<'a> Workspace<'a> {
         self.script.as_ref().map(|(directory, script)| script.call(directory))
     }
 
+    pub fn has_step(&self) -> bool {
+        self.script.as_ref().is_some_and(|(_, script)| script.is_step())
+    }
+
     pub fn input(&self) -> String {
         format!("{}/in", self.directory)
     }

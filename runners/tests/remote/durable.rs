@@ -119,10 +119,10 @@ impl Host {
         adjust(&self.sshd, &mut options);
         let (session, on_session) = watch::channel(Some(Session { node: "n2".to_owned(), epoch: 2 }));
         let services = &self.bed.services;
+        domain::executions::update(services, id, |execution, now| Ok(adoption::offer(execution, now))).await.unwrap();
         let pool =
             Worker::new(services.clone(), options, self.bed.tokens.clone(), on_session.into(), Registry::default());
         let pool = tokio::spawn(async { pool.run(CancellationToken::new()).await.unwrap() });
-        domain::executions::update(services, id, |execution, now| Ok(adoption::offer(execution, now))).await.unwrap();
         // The first pool drops a job for an execution that it still has.
         eventually("the other node adopts it", || async {
             let execution = Arc::new(self.bed.read(id).await);
@@ -382,4 +382,26 @@ async fn changed_script_is_followed_where_it_has_started_and_starts_nowhere_else
     let result = host.bed.result(&host.bed.completed(id).await.doc).await;
     assert!(result["a"]["succeeded"] == true && result["a"]["files"]["report"]["size"] == 13, "{result}");
     assert!(result["b"]["error"].as_str().unwrap().starts_with("Not started.") && host.runs() == 1, "{result}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn restored_attempt_follows_its_script_and_starts_no_other() {
+    let Some(mut host) = Host::new().await else { return };
+    let parameters = json!({"durable": {"default": true}, "parallel": {"default": false}});
+    host.bed.add_action("core.in_turn", "remote-shell-cmd", "", parameters).await;
+    let hosts = ["a", "b"].map(|name| format!("{} as {name}", here(&host.sshd))).join(",");
+    let id = host.bed.request("core.in_turn", host.parameters(json!({ "hosts": hosts }))).await.id;
+    pid_in(&host.sshd.at("pid")).await;
+    host.bed.stop_pool().await;
+    let restore = |execution: &mut model::Execution, _| {
+        execution.remote_work.as_mut().unwrap().is_restored = true;
+        Ok(true)
+    };
+    domain::executions::update(&host.bed.services, id, restore).await.unwrap();
+    let _other = host.adopt(id).await;
+    host.go();
+    let done = host.bed.completed(id).await;
+    let result = host.bed.result(&done.doc).await;
+    assert_eq!((done.status, host.runs(), &result["a"]["stdout"]), (Status::Abandoned, 1, &json!("before\nafter")));
+    assert!(result["b"]["may_still_run"] == true && result["b"].to_string().contains("from a backup"), "{result}");
 }

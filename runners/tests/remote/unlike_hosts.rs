@@ -47,7 +47,10 @@ impl Host {
 
     fn parameters(&self, more: Value) -> Value {
         let mut given = object(json!({"hosts": here(&self.sshd), "cwd": self.sshd.directory.path()}));
-        given.insert("durable".to_owned(), self.is_durable.into());
+        // Steps are durable, and keep their connections.
+        for name in ["durable", "reuse_connection"] {
+            given.insert(name.to_owned(), self.is_durable.into());
+        }
         given.extend(object(more));
         given.into()
     }

@@ -1,5 +1,7 @@
 //! Steps on hosts outlive a single node.
 
+use std::time::Instant;
+
 use anyhow::Result;
 use e2e::rollout::{self, BATCHES, PATCH, ROLL_BACK, Rollout};
 use e2e::{eventually, repo};
@@ -110,6 +112,7 @@ async fn steps_run_where_no_temporary_directory_allows_execution() -> Result<()>
     let steps = json!([
         {"name": "user", "run": "id -un"},
         {"name": "root", "sudo": true, "run": "id -un"},
+        {"name": "tidy", "run": "trap 'trap \"\" TERM; kill 0' EXIT; echo tidy"},
         {"name": "long", "run": format!("#!/bin/sh\n#{}\necho long", "x".repeat(100_000))},
     ]);
     let bed = with_steps(&sshd, steps).await?;
@@ -117,7 +120,7 @@ async fn steps_run_where_no_temporary_directory_allows_execution() -> Result<()>
     let results = results(&bed, &text(&done["id"])).await?;
     assert_eq!(
         Vec::from_iter(results.iter().map(|result| text(&result["stdout"]))),
-        [USER, "root", "long"],
+        [USER, "root", "tidy", "long"],
         "{results:?}"
     );
     assert!(results.iter().all(|result| result.get("not_durable").is_none()), "{results:?}");
@@ -147,5 +150,24 @@ async fn waiting_run_names_the_host_and_continues_when_it_is_back() -> Result<()
     bed.becomes(&id, "succeeded").await;
     let job = text(&bed.children(&id).await?[0]["id"]);
     assert_eq!(results(&bed, &job).await?[0]["stdout"], "patched");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn script_that_ends_in_time_succeeds_although_its_node_returns_after_the_timeout() -> Result<()> {
+    let Some(sshd) = Sshd::start() else { return Ok(()) };
+    let gate = path(&sshd.at("gate"));
+    let script = format!("echo >{gate}; while [ -e {gate} ]; do sleep 0.1; done; echo patched");
+    let mut bed = with_steps(&sshd, json!([{"name": "patch", "timeout": "10s", "run": script}])).await?;
+    let id = bed.api.run("older.job", json!({})).await?;
+    eventually("the script runs", TEST_TIMEOUT, || async { std::fs::metadata(&gate).ok() }).await;
+    let started = Instant::now();
+    bed.node.kill();
+    std::fs::remove_file(&gate)?;
+    eventually("the timeout passes", TEST_TIMEOUT, || async { (started.elapsed().as_secs() > 10).then_some(()) }).await;
+    restart(&mut bed).await?;
+    let done = bed.api.finished(&id, TEST_TIMEOUT).await;
+    assert_eq!(done["status"], "succeeded", "{done:#}");
+    assert_eq!(results(&bed, &id).await?[0]["stdout"], "patched");
     Ok(())
 }

@@ -40,6 +40,9 @@ pub struct RemoteWork {
     /// Number of runners that were lost with the attempt before any of them had recorded a host.
     #[serde(default, skip_serializing_if = "super::is_default")]
     pub early_losses: u32,
+    /// Set if the record comes from a backup. Scripts that it doesn't show as started may have run since.
+    #[serde(default, skip_serializing_if = "super::is_default")]
+    pub is_restored: bool,
 }
 
 impl Execution {

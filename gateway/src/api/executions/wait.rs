@@ -105,7 +105,9 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         }
         let kept = wait_for_ended_work(ctx, execution, &keys).await?;
         let mut reason = if kept.is_some() { Some(WaitReason::Policy) } else { reason(execution, now) };
-        let closed = closed.or(kept).or_else(|| policies.iter().find_map(describe_lock));
+        // It may have been granted some of its hosts since it was read.
+        let is_foreign = |policy: &&PolicyWait| policy.holders.iter().all(|holder| holder.id != execution.id);
+        let closed = closed.or(kept).or_else(|| policies.iter().filter(is_foreign).find_map(describe_lock));
         let inquiry = pause::find_awaited(ctx.services(), execution).await?;
         let inquiry = inquiry.or(execution.awaited_approvals.first().copied().filter(|_| is_active(execution)));
         if inquiry.is_some() && execution.pause.is_none() {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures::future::OptionFuture;
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use tokio::time::timeout;
@@ -30,6 +31,8 @@ pub(super) struct HostCleanup {
     pub channel: Option<Box<ScriptChannel>>,
     /// Its connection, unless that is kept for the next task.
     pub connection: Option<Connection>,
+    /// Set if the connection can be kept afterwards.
+    pub is_reusable: bool,
 }
 
 impl Cleanup {
@@ -58,18 +61,18 @@ impl AfterResult for Cleanup {
 
 impl HostCleanup {
     async fn run(self, node: &Host, removal: &str) {
-        if let Some(channel) = self.channel
-            && channel.confirm_stored().await
-        {
-            return;
+        let is_done = OptionFuture::from(self.channel.map(|channel| channel.confirm_stored())).await == Some(true);
+        let connection = self.connection.filter(|connection| !connection.is_closed());
+        match &connection {
+            _ if is_done => {}
+            Some(connection) => workspace::remove(connection, &self.host, removal).await,
+            None => match node.ssh.connect(&self.route, Reuse::Never).await {
+                Ok(connection) => workspace::remove(&connection, &self.host, removal).await,
+                Err(error) => tracing::warn!(host = self.host, %error, "files of an action are left behind"),
+            },
         }
-        let connection = match self.connection.filter(|connection| !connection.is_closed()) {
-            Some(connection) => Ok(connection),
-            None => node.ssh.connect(&self.route, Reuse::Never).await,
-        };
-        match connection {
-            Ok(connection) => workspace::remove(&connection, &self.host, removal).await,
-            Err(error) => tracing::warn!(host = self.host, %error, "files of an action are left behind"),
+        if let Some(connection) = connection.filter(|_| self.is_reusable) {
+            node.ssh.keep(connection);
         }
     }
 }

@@ -4,9 +4,10 @@ use std::pin::pin;
 use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
 
 use super::channel::{Opening, ScriptChannel};
-use super::host::{DurableHost, Interruption};
+use super::host::{DurableHost, Interruption, restored};
 use super::messages::{FinalState, Message};
 use super::program::Program;
 use super::started::StartedScript;
@@ -49,10 +50,17 @@ impl DurableHost<'_> {
         script: &StartedScript,
     ) -> Result<Option<Conclusion>, Interruption> {
         let timed_out = CommandEnd::TimedOut(session.limits.timeout.as_secs());
+        if script.is_stopping {
+            let end = if session.limits.stop.is_cancelled() { CommandEnd::Stopped } else { timed_out };
+            return self.stop(session, channel, script, end).await.map(Some);
+        }
+        // A script that has ended by itself keeps its result, so a cancellation waits for the first message.
+        let mut stop = &CancellationToken::new();
         let state = loop {
-            let Some(message) = session.limits.stop.run_until_cancelled(self.next(channel)).await else {
+            let Some(message) = stop.run_until_cancelled(self.next(channel)).await else {
                 return self.stop(session, channel, script, CommandEnd::Stopped).await.map(Some);
             };
+            stop = &session.limits.stop;
             let message = message?;
             self.regain_contact().await;
             let is_overdue = self.runner.run.services.now() > script.deadline.saturating_add(HOST_LIMIT_MARGIN);
@@ -67,6 +75,9 @@ impl DurableHost<'_> {
             FinalState::Exited(code) => (CommandEnd::Exited(code), false),
             FinalState::Late => (timed_out, !session.sweep.run(session.connection).await),
             FinalState::Rebooted => (abandoned(session, "rebooted before the script had ended"), false),
+            FinalState::Missing if self.runner.task.record.is_restored() => {
+                (restored(session.host), !session.sweep.has_ended(session.connection).await)
+            }
             FinalState::Missing => {
                 let end =
                     abandoned(session, &format!("has lost the script's directory, {}/{}", script.parent, script.name));
@@ -104,6 +115,13 @@ impl DurableHost<'_> {
         script: &StartedScript,
         end: CommandEnd,
     ) -> Result<Conclusion, Interruption> {
+        let runner = self.runner;
+        let stopping = self.started.insert(StartedScript { is_stopping: true, ..script.clone() });
+        // The write also fails if a user has completed the execution, whose cancellation must still take effect.
+        let is_recorded = runner.task.record.set_started(runner.run, session.host, stopping).await.is_ok();
+        if !is_recorded && !session.limits.stop.is_cancelled() {
+            return Ok(Conclusion { end, may_still_run: true });
+        }
         // Output that isn't read meanwhile would block the connection.
         let mut ended = pin!(futures::future::maybe_done(self.read_to_end(channel)));
         let mut is_swept = false;
@@ -139,9 +157,9 @@ impl DurableHost<'_> {
 async fn sweep(session: HostSession<'_>, script: &StartedScript) -> bool {
     let is_swept = session.sweep.run(session.connection).await;
     if !is_swept {
-        let directory = format!("{}/{}", script.parent, script.name);
         let signal = format!(
-            "[ ! -e /proc/self ] && [ -e {directory}/running ] && read -r pid _ <{directory}/supervisor && pkill -P \"$pid\""
+            "cd {}/{} && [ -e running ] && read -r pid <pid && {{ kill -s TERM -- -$pid || kill -s TERM $pid; }}",
+            script.parent, script.name
         );
         let _ = timeout(EXIT_TIMEOUT, step::run(session.connection, &signal)).await;
     }

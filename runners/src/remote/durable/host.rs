@@ -110,6 +110,9 @@ impl<'a> DurableHost<'a> {
 
     async fn until_ended(&mut self, cleanup: &Cleanup) -> Ending {
         loop {
+            if self.is_out_of_reach() {
+                return self.ended(restored(self.host), true);
+            }
             let cause = match self.connect().await {
                 None => return self.ended(CommandEnd::Stopped, false),
                 Some(Ok(connection)) => match Box::pin(self.visit(&connection)).await {
@@ -143,6 +146,11 @@ impl<'a> DurableHost<'a> {
         }
     }
 
+    /// Returns `true` if a script may have started after the backup from which the attempt comes.
+    fn is_out_of_reach(&self) -> bool {
+        self.started.is_none() && self.runner.task.record.is_restored()
+    }
+
     /// Returns `None` if the execution is stopped before the script has started.
     async fn connect(&mut self) -> Option<Result<Connection, ConnectError>> {
         let Sweep { client, route, proof, .. } = self.sweep;
@@ -166,6 +174,10 @@ impl<'a> DurableHost<'a> {
     async fn visit(&mut self, connection: &Connection) -> Result<Settled, Interruption> {
         let session = HostSession { connection, host: self.host, limits: self.runner.limits, sweep: self.sweep };
         loop {
+            if self.is_out_of_reach() {
+                let outcome = HostOutcome { may_still_run: true, ..self.take_output().finish(restored(self.host)) };
+                return Err(Interruption::Ended(Box::new(outcome)));
+            }
             let mut channel = match self.started.clone() {
                 Some(script) => self.attach(session, &script).await?,
                 None => Box::pin(self.launch(session)).await?,
@@ -185,15 +197,23 @@ impl<'a> DurableHost<'a> {
 
     fn conclude(&self, connection: Connection, Settled { outcome, channel }: Settled, cleanup: &Cleanup) -> Ending {
         let is_reusable = matches!(outcome.end, CommandEnd::Exited(_)) && outcome.files.error.is_none();
-        let connection = if is_reusable { self.sweep.client.keep(connection) } else { Some(connection) };
+        // The shell that waits for the last word may end while the next task opens its channel.
+        let is_free = is_reusable && channel.is_some() && connection.keeps_idle_channels();
+        let connection = if is_free { self.sweep.client.keep(connection) } else { Some(connection) };
         if !outcome.may_still_run && self.sweep.proof.is_given() {
-            cleanup.add(HostCleanup { channel, connection, ..self.host_cleanup() });
+            cleanup.add(HostCleanup { channel, connection, is_reusable, ..self.host_cleanup() });
         }
         Ending::Ended(outcome)
     }
 
     fn host_cleanup(&self) -> HostCleanup {
-        HostCleanup { host: self.host.to_owned(), route: self.sweep.route.clone(), channel: None, connection: None }
+        HostCleanup {
+            host: self.host.to_owned(),
+            route: self.sweep.route.clone(),
+            channel: None,
+            connection: None,
+            is_reusable: false,
+        }
     }
 
     /// Waits until the next try. Returns the ending if there is to be none.
@@ -248,6 +268,14 @@ impl<'a> DurableHost<'a> {
     pub(super) fn output_limit(&self) -> u64 {
         output_limit(self.runner)
     }
+}
+
+/// Returns the end of a script whose state a restored attempt can't find.
+pub(super) fn restored(host: &str) -> CommandEnd {
+    CommandEnd::Abandoned(format!(
+        "The result is unknown: the execution was restored from a backup, and host {host} has no state of its script. It \
+         has probably ended after the backup."
+    ))
 }
 
 fn new_output<'a>(runner: &'a HostRunner<'a>, host: &'a str, sweep: Sweep<'a>) -> ScriptOutput<'a> {

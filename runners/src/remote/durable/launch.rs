@@ -60,6 +60,7 @@ impl<'a> DurableHost<'a> {
                         workspace: workspace.paths(),
                         form: self.form,
                         refusals: self.refusals.clone(),
+                        is_stopping: false,
                     };
                     return self.start(session, channel, script).await;
                 }

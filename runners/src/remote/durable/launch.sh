@@ -119,6 +119,8 @@ follow & s_follower=$!
 s_setsid=
 ! command -v setsid >/dev/null || s_setsid=setsid
 printf %s "$s_input" | (
+    # shellcheck disable=SC2016
+    [ -e /proc/self ] || /bin/sh -c 'echo $PPID' >"$s_dir/pid"
     exec >"$s_dir/stdout.pipe" 2>"$s_dir/stderr.pipe" 3<&- 4<&-
     exec $s_setsid "${s_shell:-${SHELL:-/bin/sh}}" -c "$s_line"
 )

@@ -23,6 +23,9 @@ pub struct StartedScript {
     /// The refusals of earlier forms by sudo, with which the log begins.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub refusals: String,
+    /// Set before a node signals the script. Its exit code then no longer says how it would have ended.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_stopping: bool,
 }
 
 /// The form in which a command is run. Another one follows only if the host has shown that the command hasn't begun.

@@ -24,13 +24,15 @@ pub struct Connection {
     pub(super) route: Route,
     pub(super) reuse: Reuse,
     /// The channel that proved the connection alive. The next command uses it, so the proof costs no round trip.
-    /// After a durable script, it is a spare one that was opened meanwhile.
     unused: Mutex<Option<Channel<Msg>>>,
+    /// A channel that was opened while a durable script ran. The host may have closed it since, so only the launch of
+    /// another such script uses it, which can be repeated.
+    spare: Mutex<Option<Channel<Msg>>>,
 }
 
 impl Connection {
     pub(super) fn new(link: Link, route: Route, reuse: Reuse) -> Self {
-        Self { link, route, reuse, unused: Mutex::new(None) }
+        Self { link, route, reuse, unused: Mutex::new(None), spare: Mutex::new(None) }
     }
 
     /// Opens a channel for one command. The caller must set a timeout.
@@ -46,22 +48,34 @@ impl Connection {
         self.link.handle.is_closed()
     }
 
+    /// Returns `true` if a channel can wait for its command while another command ends. Dropbear closes it then.
+    pub const fn keeps_idle_channels(&self) -> bool {
+        self.link.is_openssh
+    }
+
     /// Opens the channel for the next task, if the connection will be kept for one.
     pub async fn open_spare(&self) {
         if self.reuse.keeps()
+            && self.keeps_idle_channels()
             && !self.has_spare()
             && let Ok(Ok(channel)) = timeout(LIVENESS_TIMEOUT, self.link.handle.channel_open_session()).await
         {
-            *self.unused.lock() = Some(channel);
+            *self.spare.lock() = Some(channel);
         }
     }
 
     pub(super) fn has_spare(&self) -> bool {
-        self.unused.lock().is_some()
+        self.spare.lock().is_some()
+    }
+
+    /// Gives the spare channel to the next command.
+    pub(super) fn use_spare(&self) {
+        *self.unused.lock() = self.spare.lock().take();
     }
 
     pub(super) async fn confirm_alive(&self) -> bool {
-        let spare = self.unused.lock().take();
+        // It counts toward the host's `MaxSessions`.
+        let spare = self.spare.lock().take();
         if let Some(spare) = spare {
             let _ = timeout(LIVENESS_TIMEOUT, spare.close()).await;
         }

@@ -1,6 +1,7 @@
 //! The start of an SSH session: algorithms, the check of the host's key, and the login.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use russh::client::{self, Config, GexParams, Handle};
@@ -32,6 +33,7 @@ const LEGACY_MACS: [mac::Name; 2] = [mac::HMAC_SHA1_ETM, mac::HMAC_SHA1];
 pub struct Link {
     pub handle: Handle<Client>,
     pub opened: Instant,
+    pub is_openssh: bool,
     _transport: DropGuard,
 }
 
@@ -40,6 +42,7 @@ pub struct Client {
     verifier: HostVerifier,
     /// Takes the secret of the first key exchange, if banners are skipped.
     secret: Option<oneshot::Sender<Vec<u8>>>,
+    is_openssh: Arc<AtomicBool>,
 }
 
 impl client::Handler for Client {
@@ -54,8 +57,9 @@ impl client::Handler for Client {
         &mut self,
         secret: Option<&[u8]>,
         _: &russh::Names,
-        _: &mut client::Session,
+        session: &mut client::Session,
     ) -> Result<(), ConnectError> {
+        self.is_openssh.store(session.remote_sshid().starts_with(b"SSH-2.0-OpenSSH"), Ordering::Relaxed);
         if let (Some(sender), Some(secret)) = (self.secret.take(), secret) {
             let _ = sender.send(secret.to_vec());
         }
@@ -99,14 +103,20 @@ impl Handshaker {
         }
         let ((secret_sender, mut secret), (key_sender, key)) = (oneshot::channel(), oneshot::channel());
         let (stream, guard) = transport.relay(is_filtered.then_some(BannerFilter(key)));
-        let client = Client { verifier, secret: is_filtered.then_some(secret_sender) };
+        let is_openssh = Arc::<AtomicBool>::default();
+        let client = Client { verifier, secret: is_filtered.then_some(secret_sender), is_openssh: is_openssh.clone() };
         let connected = client::connect_stream(Arc::new(config), stream, client).await;
         let mut handle = connected.map_err(|error| self.explain(error, banners))?;
         if let (Ok(secret), Some(session)) = (secret.try_recv(), handle.agent_session_binding()) {
             let _ = key_sender.send(InboundKey::derive(&secret, session.session_id()).ok_or(ConnectError::Banner)?);
         }
         match authenticate(&mut handle, &route.user, &route.credential).await {
-            Ok(()) => Ok(Link { handle, opened: Instant::now(), _transport: guard }),
+            Ok(()) => Ok(Link {
+                handle,
+                opened: Instant::now(),
+                is_openssh: is_openssh.load(Ordering::Relaxed),
+                _transport: guard,
+            }),
             // The library reports the end of a session as a refusal. Only the session's task has the cause.
             Err(error) if handle.is_closed() => Err(match handle.await {
                 Err(ConnectError::Ssh(russh::Error::SshEncoding(_))) => ConnectError::Banner,

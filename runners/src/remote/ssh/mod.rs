@@ -92,7 +92,9 @@ impl SshClient {
 
     /// Returns a kept connection with a [spare channel](Connection::open_spare), without a test of whether it is alive.
     pub fn take_with_spare(&self, route: &Route, reuse: Reuse) -> Option<Connection> {
-        self.kept.take(route, reuse, |connection| connection.has_spare() && !connection.is_closed())
+        self.kept
+            .take(route, reuse, |connection| connection.has_spare() && !connection.is_closed())
+            .inspect(Connection::use_spare)
     }
 
     /// Keeps a connection on which nothing runs any more, if it was opened for reuse. Otherwise returns it.

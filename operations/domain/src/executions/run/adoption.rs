@@ -6,9 +6,10 @@
 use std::time::Duration;
 
 use bus::Queue;
+use model::execution::CancelMode;
 use model::execution::remote_work::DURABLE_PARAMETER;
 use model::runner::Place;
-use model::{Action, Claim, Execution, RunnerInfo, Timestamp, Versioned};
+use model::{Action, Claim, Execution, RunnerInfo, Status, Timestamp, Versioned};
 use serde_json::Value;
 
 use super::remote_work::STOP_TIMEOUT;
@@ -71,6 +72,20 @@ pub async fn leave(services: &Services, claimed: &Versioned<Execution>, obstacle
         services.enqueue_execution(Queue::Run, left).await;
     }
     Ok(())
+}
+
+/// Takes back a cancellation by a workflow's timeout, if the scripts turn out to have ended by themselves. The timeout may
+/// have passed while no node was there to see their end, and must not make a success into a reason for a rollback.
+pub(super) fn withdraw_timeout(execution: &mut Execution, outcome: Status) {
+    if execution.adoptable
+        && execution.status == Status::Canceling
+        && execution.cancel_mode == CancelMode::Timeout
+        && matches!(outcome, Status::Succeeded | Status::Failed | Status::Timeout)
+    {
+        execution.status = Status::Running;
+        execution.cancel_mode = CancelMode::default();
+        execution.context.cancelled_by.take();
+    }
 }
 
 fn release(execution: &mut Execution, due: Timestamp) {

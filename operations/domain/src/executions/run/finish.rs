@@ -31,8 +31,8 @@ pub struct Outcome {
 /// Stores the outcome of the attempt that `claimed` holds: a large result as a blob, then result and status in one
 /// compare-and-set. Unsaved output has to be stored by `append_output` before.
 ///
-/// A `canceling` execution ends as `canceled` whatever the outcome is. The result of an older attempt or for a
-/// completed execution is rejected as `Superseded`.
+/// A `canceling` execution ends as `canceled` whatever the outcome is, unless only a timeout has canceled a durable script
+/// that had ended by then. The result of an older attempt or for a completed execution is rejected as `Superseded`.
 pub async fn finish(services: &Services, claimed: &Versioned<Execution>, outcome: Outcome) -> Result<StoredExecution> {
     finish_masking(services, claimed, outcome, &SecretTexts::default()).await
 }
@@ -61,6 +61,7 @@ pub async fn finish_masking(
     let needs_post_run = needs_post_run || reports_failure(services, claimed, status).await?;
     let finished = update_known(services, claimed, |execution, now| {
         require_attempt(execution, claimed)?;
+        super::adoption::withdraw_timeout(execution, status);
         let canceled = execution.status == Status::Canceling;
         advance(execution, if canceled { Status::Canceled } else { status }, now)?;
         remote_work::settle(execution, &unconfirmed);

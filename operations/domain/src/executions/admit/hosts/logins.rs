@@ -36,7 +36,14 @@ impl PermittedHosts {
         let mut withheld = Vec::new();
         let mut found = if execution.is_under_way_elsewhere() || execution.status.is_completed() {
             // The processes that an earlier attempt has started must still be found.
-            hosts::named(services, selected().map(|(name, _)| name.as_str()).collect()).await?
+            let found = hosts::named(services, selected().map(|(name, _)| name.as_str()).collect()).await?;
+            let is_followed = execution.adoptable && !execution.status.is_completed();
+            if let Some((name, _)) = selected().find(|(name, _)| is_followed && !found.contains_key(*name)) {
+                return Err(DomainError::Invalid(format!(
+                    "Host \"{name}\" was deleted. Register it again, with its key."
+                )));
+            }
+            found
         } else {
             let written = WrittenHosts::of_final(plan, parameters);
             let purpose = Basis::of(services, execution).await?.purpose;
