@@ -184,6 +184,7 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
             "a step against core.remote, with a round trip of 200 ms: # times", "{} times as long"),
         Row("three steps on 200 hosts, against scripts that end with their node", "remote-steps",
             "3 steps on 200 hosts against scripts that end with their node: # times", "{} times as long"),
+        Row("the node's CPU time for these", "remote-steps", "the node's CPU time for these steps: # times", "{} times as much"),
     ]),
     "cluster": (RESULT, [
         latency(NOOP.label, "cluster-latency", "cluster, POST to terminal state, noop"),

@@ -19,7 +19,7 @@ use crate::shell::args::quote;
 pub(super) const BLOCK_BYTES: u64 = 64 * 1024;
 /// Number of paths that one call of `chmod` gets.
 const MAX_ARGUMENTS: usize = 100;
-/// Size up to which files can be part of a program, which a shell reads byte by byte.
+/// Size up to which files can be part of a program, which a shell holds in memory.
 const MAX_INLINE_BYTES: u64 = 32 * 1024;
 /// Exit code for a script's directory that can't be created.
 const TAKEN: u32 = 75;
@@ -182,7 +182,7 @@ impl<'a> Upload<'a> {
 /// Returns the commands that create the workspace, and remove it again if a later command fails.
 fn creation(workspace: &Workspace<'_>) -> String {
     let claim = workspace.script_directory().map(quote).map_or_else(String::new, |path| {
-        format!(r#"own={path}; mkdir -p -- "${{own%/*}}/"; mkdir -- "$own" || exit {TAKEN}; "#)
+        format!(r#"own={path}; [ -d "${{own%/*}}/" ] || mkdir -p -- "${{own%/*}}/"; mkdir -- "$own" || exit {TAKEN}; "#)
     });
     let removal = workspace.removal();
     format!(

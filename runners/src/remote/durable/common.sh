@@ -90,6 +90,6 @@ report() {
     say ended "$1"
     read -r s_word && [ "$s_word" = stored ] || exit
     eval "$s_cleanup"
-    tidy
+    [ "$s_tidies" = false ] || tidy
     exit 0
 }

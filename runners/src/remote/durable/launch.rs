@@ -48,6 +48,7 @@ impl<'a> DurableHost<'a> {
                 line: &self.form.line(&runner.task.command, &workspace),
                 output_bytes: self.output_limit(),
                 grace: session.sweep.grace,
+                tidies: !self.is_connection_unconfirmed,
             });
             match self.open(session, &program).await {
                 Opening::Answered(channel, Message::Ready { parent, boot }) if PARENTS.contains(&parent.as_str()) => {

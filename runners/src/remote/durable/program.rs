@@ -37,12 +37,15 @@ pub struct Launch<'a> {
     /// Size up to which the host keeps each stream.
     pub output_bytes: u64,
     pub grace: Duration,
+    /// Also removes the old directories of other scripts. Once for each login is enough.
+    pub tidies: bool,
 }
 
 impl Program {
-    /// Returns the command line that reads and runs a program. `read` leaves the node's later words in the input.
+    /// Returns the command line that reads and runs a program. `head` can't take the node's later words, because these
+    /// only answer the program's messages.
     pub fn reader() -> Line {
-        Line::script(r#"IFS= read -r s_program && eval "$(printf %b "$s_program")""#)
+        Line::script(r#"eval "$(printf %b "$(head -n 1)")""#)
     }
 
     pub fn launch(launch: &Launch<'_>) -> Self {
@@ -54,6 +57,7 @@ impl Program {
         let variables = [
             ("s_name", launch.name.to_owned()),
             ("s_parents", PARENTS.join(" ")),
+            ("s_tidies", launch.tidies.to_string()),
             ("s_files", launch.files.to_owned()),
             ("s_removal", launch.workspace.removal()),
             // The line of a step has nothing that a user wrote, so it needs no login shell.
@@ -92,11 +96,12 @@ impl Program {
         let code = include_str!("common.sh").lines().chain(code.lines()).map(str::trim);
         let code = code.filter(|line| !line.is_empty() && !line.starts_with('#')).map(str::to_owned);
         let text = Vec::from_iter(assignments.chain(code)).join("\n");
-        Self { mark, input: as_line(&text).into() }
+        // In braces, a program that is cut off is a syntax error, and no part of it runs.
+        Self { mark, input: as_line(&format!("{{\n{text}\n}}")).into() }
     }
 }
 
-/// Escapes all but printable ASCII, which `read` passes on unchanged in any shell and locale.
+/// Escapes all but printable ASCII, which passes unchanged through any shell in any locale.
 fn as_line(text: &str) -> String {
     let mut line = String::with_capacity(text.len() + text.len() / 8);
     for byte in text.bytes() {

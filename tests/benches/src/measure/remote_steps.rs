@@ -12,6 +12,7 @@ use super::Bench;
 use crate::client::Client;
 use crate::cost::spread;
 use crate::load::{number, one};
+use crate::server::Server;
 
 const SCRIPT: &str = "#!/bin/bash\nuname\n";
 const ROUND_TRIP: Duration = Duration::from_millis(200);
@@ -20,23 +21,27 @@ const HOSTS: usize = 200;
 const FLEET_STEPS: u32 = 3;
 const BATCH: usize = 50;
 const MAX_RATIO_TO_COMMAND: f64 = 1.2;
-const MAX_RATIO_TO_SCRIPT: f64 = 1.0;
+/// The hosts share the node's cores here, so the elapsed time is mostly that of their shells.
+const MAX_CPU_RATIO_TO_SCRIPT: f64 = 1.1;
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 pub async fn run(bench: &Bench) -> Result<()> {
     let sshd = Sshd::listening("0.0.0.0").context("sshd isn't installed")?;
     let [key, known] = [sshd.key(), sshd.at("known_hosts")].map(|file| file.display().to_string());
     crate::packs::write(&bench.packs(), "far", &files())?;
-    let (_server, mut client) =
+    let (server, mut client) =
         bench.start_with(&[("SQUALL_SSH__KEY_FILE", &key), ("SQUALL_SSH__KNOWN_HOSTS", &known)]).await?;
     super::register(&mut client, "far").await?;
     let to_command = distant_host(&sshd, &mut client).await?;
-    let to_script = fleet(&sshd, &mut client).await?;
+    let to_script = fleet(&sshd, &server, &mut client).await?;
     ensure!(
         to_command <= MAX_RATIO_TO_COMMAND,
         "a step took more than {MAX_RATIO_TO_COMMAND} times as long as a command"
     );
-    ensure!(to_script <= MAX_RATIO_TO_SCRIPT, "steps took longer than scripts that end with their node");
+    ensure!(
+        to_script <= MAX_CPU_RATIO_TO_SCRIPT,
+        "steps cost the node more than {MAX_CPU_RATIO_TO_SCRIPT} times as much"
+    );
     Ok(())
 }
 
@@ -95,21 +100,27 @@ async fn distant_host(sshd: &Sshd, client: &mut Client) -> Result<f64> {
     Ok(report(&format!("a step against core.remote, with a round trip of {} ms", ROUND_TRIP.as_millis()), &times))
 }
 
-/// Returns the time of steps on many hosts, as a multiple of that of the same scripts without `durable`.
-async fn fleet(sshd: &Sshd, client: &mut Client) -> Result<f64> {
+/// Returns the node's CPU time for steps on many hosts, as a multiple of that for the same scripts without `durable`.
+async fn fleet(sshd: &Sshd, server: &Server, client: &mut Client) -> Result<f64> {
     let host = |number| format!("{}@127.1.0.{}:{}", sshd.user, 1 + number, sshd.port);
     let hosts = Vec::from_iter((0..HOSTS).map(host));
     let mut each = async |kind| {
-        let before = sshd.commands();
+        let commands = sshd.commands();
+        let cpu = server.cpu_time();
         let time = seconds(client, kind, FLEET_STEPS, &hosts).await?;
-        ensure!(sshd.commands() - before >= HOSTS * FLEET_STEPS as usize, "some hosts were missed");
-        Ok(time)
+        ensure!(sshd.commands() - commands >= HOSTS * FLEET_STEPS as usize, "some hosts were missed");
+        Ok((time, server.cpu_time().saturating_sub(cpu).as_secs_f64()))
     };
     let mut times = Vec::new();
+    let mut cpu_times = Vec::new();
     for _ in 0..rounds() {
-        times.push([each("step").await?, each("script").await?]);
+        let step = each("step").await?;
+        let script = each("script").await?;
+        times.push([step.0, script.0]);
+        cpu_times.push([step.1, script.1]);
     }
-    Ok(report(&format!("{FLEET_STEPS} steps on {HOSTS} hosts against scripts that end with their node"), &times))
+    report(&format!("{FLEET_STEPS} steps on {HOSTS} hosts against scripts that end with their node"), &times);
+    Ok(report("the node's CPU time for these steps", &cpu_times))
 }
 
 fn rounds() -> usize {
