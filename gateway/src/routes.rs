@@ -167,7 +167,7 @@ mod tests {
 
     #[test]
     fn routes_for_people_exist() {
-        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 32);
+        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 34);
         assert_eq!(ROUTES.iter().filter(|route| is_webhook(route)).count(), 1);
         let sign_ins = ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::SignIn);
         assert_eq!(sign_ins.count(), 3);

@@ -135,7 +135,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("test-support", &["model", "expr", "workflow-state", "reference", "servers"]),
     ("e2e", &["servers", "model", "pypi", "reference", "test-support"]),
     ("jepsen", &["model", "e2e", "reference", "servers"]),
-    ("benches", &["model", "store", "e2e", "jepsen", "test-support"]),
+    ("benches", &["model", "store", "e2e", "jepsen", "servers", "test-support"]),
 ];
 
 fn packages() -> Result<Vec<Value>> {

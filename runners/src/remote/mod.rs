@@ -35,7 +35,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::executions::run::adoption;
+use domain::executions::admit::durable as durability;
 use domain::executions::show::host_results::HostResults;
 use model::execution::remote_work::DURABLE_PARAMETER;
 use model::{Action, Object};
@@ -168,7 +168,7 @@ impl RemoteShell {
 /// Returns `true` if the attempt's scripts are to outlive the node. One that another node has begun stays so.
 fn is_durable(run: &Attempt<'_>) -> bool {
     run.execution.is_under_way_elsewhere()
-        || adoption::is_durable(run.services, run.action, run.parameters.runner.get(DURABLE_PARAMETER))
+        || durability::is_durable(run.services, run.action, run.parameters.runner.get(DURABLE_PARAMETER))
 }
 
 /// Returns the command as its author wrote it. That is empty if a workflow, rule or alias has rendered it.

@@ -11,7 +11,7 @@ const SECRET = new RegExp(secretNames.trim(), "i");
 /** The parameters of the local and the remote runner, and the variables of templates. */
 const RESERVED =
   `bastion_host content_version cwd debug dir env hosts kwarg_op parallel passphrase password port
-  private_key reuse_connection sudo sudo_password timeout username
+  durable private_key reuse_connection sudo sudo_password timeout username
   action_context config_context events item rule_key st2kv trigger`.split(/\s+/);
 
 /** Returns the arguments, options and variables that a script appears to read. They are only suggestions. */

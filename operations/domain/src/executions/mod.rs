@@ -29,6 +29,7 @@ pub mod wait;
 use std::sync::Arc;
 
 pub use crate::access::rights::Requester;
+pub use admit::retry_settings::{RETRY_POLICY, retries_abandoned};
 pub use admit::{AdmittedExecution, Call, Rerun, RerunOptions, RuleFiring, Task, admit, request, submit};
 pub use control::{Change, Control, ControlOutcome, control};
 use model::{Execution, Versioned};
@@ -39,7 +40,6 @@ pub use run::claim::{
 pub use run::external::{hand_over, is_external, next_check};
 pub use run::finish::{Outcome, adopt, finish, finish_masking};
 pub use run::output::{OutputPosition, append_output};
-pub use run::retry_policy::{RETRY_POLICY, retries_abandoned};
 pub use run::running_claims::RunningClaims;
 pub use wait::schedule::{NextStep, delay, enqueue_for_run, next_step};
 

@@ -10,7 +10,6 @@ pub(crate) mod messages;
 pub mod node_warnings;
 pub(crate) mod redundancy;
 mod sending;
-mod unconfirmed_hosts;
 
 pub(crate) use audience::is_watched;
 pub use audience::reports_failures;
@@ -18,4 +17,3 @@ pub use destination::{ResolvedRoute, resolve};
 pub use incidents::end_calm_incidents;
 pub(crate) use incidents::on_completed;
 pub use sending::{send, send_sample};
-pub(crate) use unconfirmed_hosts::report_unconfirmed_hosts;

@@ -5,6 +5,7 @@ pub mod catalog;
 mod cluster_nodes;
 pub mod compiled;
 mod feature;
+mod host_locks;
 mod observer;
 mod parts;
 mod settings;

@@ -40,6 +40,7 @@ pub mod choices;
 pub(crate) mod consents;
 mod coverage;
 pub mod direct_start;
+pub mod durable;
 mod edits;
 mod error_text;
 pub(crate) mod facts;
@@ -59,6 +60,7 @@ pub(crate) mod recursion;
 pub mod renewal;
 mod repeat;
 mod request;
+pub(crate) mod retry_settings;
 pub mod settings;
 mod task;
 pub mod untrusted;
@@ -173,7 +175,7 @@ pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
         approval_policy::POLICY if policy.parameters.contains_key(REMIND) => services.require(Feature::REMINDERS),
         crate::executions::wait::permits::host_locks::POLICY => services.require(Feature::HOSTS),
         approval_policy::POLICY | window::POLICY => services.require(Feature::START_POLICIES),
-        kind if super::retries_abandoned(kind, policy.parameters.get("retry_on")) => {
+        kind if retry_settings::retries_abandoned(kind, policy.parameters.get("retry_on")) => {
             services.require(Feature::ABANDONED_RETRIES)
         }
         _ => Ok(()),

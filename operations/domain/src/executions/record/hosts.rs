@@ -19,6 +19,9 @@ use crate::secrets::masking::{Masker, SecretTexts};
 use crate::services::catalog::Plan;
 use crate::{Result, Services};
 
+/// Start of the keys of hosts' permits. Those of other policies begin with the policy's id.
+pub const LOCK_KEY_PREFIX: &str = "host:";
+
 /// Returns the texts that name hosts in the parameters, with masks for `secrets` and the values of secret parameters.
 pub fn in_parameters<'a>(
     plan: &Plan,

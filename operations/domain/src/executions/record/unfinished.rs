@@ -15,8 +15,8 @@ use std::collections::HashSet;
 use model::{Execution, Id, Key, Permit, Resource, Status, Timestamp, WorkflowLanguage};
 use store::{Condition, Order, Query, StoreError, StoreExt};
 
+use super::hosts::LOCK_KEY_PREFIX;
 use super::kinds;
-use crate::executions::wait::permits::host_locks::KEY_PREFIX;
 use crate::{Feature, Services};
 
 /// Number of ids in a condition, and of documents in a page.
@@ -94,7 +94,7 @@ pub async fn needing_tasks(services: &Services, before: Timestamp) -> Result<Has
     }
     // Later checks of their hosts read the tasks.
     let locks =
-        services.store.find_all::<Permit>(&Query::filter(Condition::Prefix("key", KEY_PREFIX.to_owned()))).await?;
+        services.store.find_all::<Permit>(&Query::filter(Condition::Prefix("key", LOCK_KEY_PREFIX.to_owned()))).await?;
     unvisited.extend(HashSet::<Id>::from_iter(locks.iter().map(|permit| permit.execution)));
     with_workflows_below(services, unvisited).await
 }

@@ -11,7 +11,6 @@ use store::{Batch, StoreError, StoreExt};
 
 use super::{large, results};
 use crate::executions::StoredExecution;
-use crate::executions::wait::permits::{kept_locks, unconfirmed};
 use crate::{DomainError, Result, Services};
 
 /// Reads an execution, applies `change`, stores it with a compare-and-set and publishes it; starts again after a
@@ -69,22 +68,11 @@ fn compare_and_set<'a>(
                 return Ok(Arc::new(current));
             }
             let is_completing = current.status.is_completed() && !was.is_completed();
-            let mut work = None;
-            if is_completing && current.remote_work.is_some() {
-                work = Box::pin(unconfirmed::find_in(services, &current)).await?;
-            }
-            if is_completing {
-                let mut permits = std::mem::take(&mut current.doc.permits);
-                permits.retain(|permit| kept_locks::is_kept(services, &current, work.as_ref(), &permit.key));
-                current.doc.permits = permits;
-            }
+            let work = if is_completing { services.keep_locks(&mut current.doc).await? } else { None };
             match write(services, current, &held, work).await {
                 Ok(mut written) => {
-                    if is_completing && written.action_is_workflow && !written.permits.is_empty() {
-                        match Box::pin(kept_locks::review(services, written.clone())).await {
-                            Ok(reviewed) => written = reviewed,
-                            Err(error) => tracing::warn!(execution = %id, %error, "its locks are left to recovery"),
-                        }
+                    if is_completing {
+                        written = services.review_kept_locks(written).await;
                     }
                     publish_write(services, &written, was, logged).await;
                     let blob = written.result.as_ref().and_then(ResultValue::blob);

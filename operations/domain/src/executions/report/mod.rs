@@ -2,3 +2,4 @@
 
 pub(crate) mod completion_triggers;
 pub mod follow_up;
+pub(crate) mod unconfirmed_hosts;

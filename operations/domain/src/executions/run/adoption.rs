@@ -7,38 +7,17 @@ use std::time::Duration;
 
 use bus::Queue;
 use model::execution::CancelMode;
-use model::execution::remote_work::DURABLE_PARAMETER;
-use model::runner::Place;
-use model::{Action, Claim, Execution, RunnerInfo, Status, Timestamp, Versioned};
-use serde_json::Value;
+use model::{Claim, Execution, RunnerInfo, Status, Timestamp, Versioned};
 
 use super::remote_work::STOP_TIMEOUT;
 use crate::executions::StoredExecution;
 use crate::executions::record::update::{require_attempt, update_known};
-use crate::services::catalog::Plan;
-use crate::{DomainError, Feature, Result, Services};
+use crate::{DomainError, Result, Services};
 
 /// Number of runners that may be lost before any has reached a host. The attempt itself may be what crashes them.
 const MAX_EARLY_LOSSES: u32 = 3;
 /// Time until the next runner gets an attempt that one couldn't continue.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
-
-/// Returns `true` if an action's scripts are to outlive their node. `parameter` is the value of the runner's `durable`.
-pub fn is_durable(services: &Services, action: &Action, parameter: Option<&Value>) -> bool {
-    action.capabilities().place == Place::Ssh
-        && parameter.and_then(Value::as_bool).unwrap_or(action.step_source.is_some())
-        && services.supports(Feature::DURABLE_SCRIPTS)
-}
-
-/// Returns `true` if a new execution is known to be durable. If a template decides that, its runner says so later.
-pub(crate) fn is_durable_request(services: &Services, plan: &Plan, execution: &Execution) -> bool {
-    if !plan.runner.runner_parameters.contains_key(DURABLE_PARAMETER) {
-        return false;
-    }
-    let given = execution.parameters.member(DURABLE_PARAMETER);
-    let default = plan.action.parameters.get(DURABLE_PARAMETER).and_then(|schema| schema.get("default"));
-    is_durable(services, &plan.action, given.as_deref().or(default))
-}
 
 /// Offers the attempt of a lost runner to the others. Returns `false` if none can continue it.
 pub fn offer(execution: &mut Execution, now: Timestamp) -> bool {

@@ -15,6 +15,7 @@ use crate::executions::StoredExecution;
 use crate::executions::admit::{AdmittedExecution, awaited_approvals, consents, submit};
 use crate::executions::report::completion_triggers::{action_trigger, failure_trigger, notifications};
 use crate::executions::report::follow_up::store_individually;
+use crate::executions::report::unconfirmed_hosts::report_unconfirmed_hosts;
 use crate::triggers::ownership::team_of_report;
 use crate::{DomainError, Result, Services, routes};
 
@@ -37,7 +38,7 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
         let is_final = retries.iter().all(|retry| retry.execution().awaited_window(services.now()).is_some());
         let failure = if is_final { Box::pin(failure_trigger(services, &execution)).await? } else { None };
         if execution.remote_work.is_some() {
-            Box::pin(routes::report_unconfirmed_hosts(services, &execution, failure.is_some())).await?;
+            Box::pin(report_unconfirmed_hosts(services, &execution, failure.is_some())).await?;
         }
         instances.extend(failure);
         for instance in &mut instances {

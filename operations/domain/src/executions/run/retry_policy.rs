@@ -5,17 +5,10 @@ use model::execution::remote_work::hosts_in;
 use model::{Execution, ExecutionContext, Policy, ResultValue, Status};
 use serde_json::Value;
 
+use crate::executions::admit::retry_settings::{ABANDONED, RETRY_POLICY};
 use crate::executions::admit::{AdmittedExecution, Retry, admit};
 use crate::executions::report::completion_triggers::follower_id;
 use crate::{DomainError, Result, Services};
-
-pub const RETRY_POLICY: &str = "action.retry";
-const ABANDONED: &str = "abandoned";
-
-/// Returns `true` for a policy that retries abandoned executions.
-pub fn retries_abandoned(policy_type: &str, retry_on: Option<&Value>) -> bool {
-    policy_type == RETRY_POLICY && retry_on.is_some_and(|outcome| outcome == ABANDONED)
-}
 
 /// Prepares the new executions that retry this one. The delay is stored with them, so it survives restarts.
 pub(crate) async fn retries(services: &Services, execution: &Execution) -> Result<Vec<AdmittedExecution>> {

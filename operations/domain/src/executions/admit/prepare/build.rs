@@ -8,11 +8,11 @@ use model::{Execution, Id, Status, StatusChange};
 use super::check::Checked;
 use super::render::Rendered;
 use crate::executions::admit::choices::OnMiss;
+use crate::executions::admit::durable;
 use crate::executions::admit::hosts::HostRequest;
 use crate::executions::admit::{AdmittedExecution, Origin, firing};
 use crate::executions::basis::secret_defaults::SecretDefaults;
 use crate::executions::record::{draft, hosts, secrets};
-use crate::executions::run::adoption;
 use crate::executions::set_error;
 use crate::executions::wait::{approval, waits};
 use crate::secrets::masking::Masker;
@@ -120,7 +120,7 @@ pub(super) fn build(services: &Services, Checked { rendered, pool }: Checked) ->
         behavior: request.behavior,
     };
     execution.check_at = Some(now.saturating_add(services.settings.redrive_after));
-    execution.adoptable = adoption::is_durable_request(services, &plan, &execution);
+    execution.adoptable = durable::is_durable_request(services, &plan, &execution);
     if let Some(text) = &failure {
         set_error(&mut execution, text);
         // The transition from requested to failed is always allowed.

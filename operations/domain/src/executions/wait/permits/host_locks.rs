@@ -15,12 +15,11 @@ use store::{Condition, Query};
 use super::Limit;
 use crate::executions::StoredExecution;
 use crate::executions::basis::written_hosts::WrittenHosts;
+pub use crate::executions::record::hosts::LOCK_KEY_PREFIX as KEY_PREFIX;
 use crate::executions::record::large;
 use crate::{DomainError, Feature, Result, Services, hosts};
 
 pub const POLICY: &str = "action.concurrency.host";
-/// Start of the keys. Those of other policies begin with the policy's id.
-pub const KEY_PREFIX: &str = "host:";
 /// Precedes the id of the workflow in the key of a turn.
 const TURN_SEPARATOR: char = '@';
 /// One commit stores all permits of an execution.

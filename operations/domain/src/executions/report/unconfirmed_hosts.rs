@@ -5,11 +5,11 @@ use model::outbox::{Notification, NotificationKind};
 use model::route::RouteEvent;
 use model::{Execution, OutboxMessage};
 
-use super::audience::{Job, jobs_of_run};
-use super::messages::{facts, job_facts, time};
 use crate::executions::record::large;
 use crate::executions::report::completion_triggers::follower_id;
 use crate::executions::show::view;
+use crate::routes::audience::{Job, jobs_of_run};
+use crate::routes::messages::{facts, job_facts, time};
 use crate::{Result, Services, outbox};
 
 /// Reports the unconfirmed hosts of a completed execution. `has_failure_event` is set if an event reports it as a failed

@@ -1,0 +1,26 @@
+//! Decides which executions have scripts that outlive their node.
+
+use model::execution::remote_work::DURABLE_PARAMETER;
+use model::runner::Place;
+use model::{Action, Execution};
+use serde_json::Value;
+
+use crate::services::catalog::Plan;
+use crate::{Feature, Services};
+
+/// Returns `true` if an action's scripts are to outlive their node. `parameter` is the value of the runner's `durable`.
+pub fn is_durable(services: &Services, action: &Action, parameter: Option<&Value>) -> bool {
+    action.capabilities().place == Place::Ssh
+        && parameter.and_then(Value::as_bool).unwrap_or(action.step_source.is_some())
+        && services.supports(Feature::DURABLE_SCRIPTS)
+}
+
+/// Returns `true` if a new execution is known to be durable. If a template decides that, its runner says so later.
+pub(crate) fn is_durable_request(services: &Services, plan: &Plan, execution: &Execution) -> bool {
+    if !plan.runner.runner_parameters.contains_key(DURABLE_PARAMETER) {
+        return false;
+    }
+    let given = execution.parameters.member(DURABLE_PARAMETER);
+    let default = plan.action.parameters.get(DURABLE_PARAMETER).and_then(|schema| schema.get("default"));
+    is_durable(services, &plan.action, given.as_deref().or(default))
+}
