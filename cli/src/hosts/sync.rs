@@ -86,7 +86,9 @@ async fn sync(context: &Context) -> Result<()> {
 
 /// Returns the hosts that can be registered, and prints the names that differ from the inventory's.
 fn translate(found: BTreeMap<String, HostSettings>, hosts: &Names, groups: &Names, key: Option<&str>) -> Hosts {
-    let (mut selected, mut renamed, mut warnings) = (Hosts::new(), BTreeSet::new(), BTreeSet::new());
+    let mut selected = Hosts::new();
+    let mut renamed = BTreeSet::new();
+    let mut warnings = BTreeSet::new();
     for (host, mut settings) in found {
         let mut changes = Vec::new();
         for group in std::mem::take(&mut settings.groups) {

@@ -143,7 +143,8 @@ async fn nodes_refuse_a_store_whose_restore_was_interrupted() -> Result<()> {
 async fn restore_holds_a_cluster_and_the_cleanups_of_its_workflows() -> Result<()> {
     let options = TestClusterOptions { nodes: 2, ..TestClusterOptions::default() }.with_long_sessions();
     let Some(mut lab) = TestCluster::start(options).await? else { return Ok(()) };
-    let (api, gates) = (lab.admin(0).await, Gates::new(&lab)?);
+    let api = lab.admin(0).await;
+    let gates = Gates::new(&lab)?;
     let mut ids = Vec::new();
     for name in ["resumed", "forced"] {
         let undo = format!("undo-{name}");

@@ -45,7 +45,8 @@ async fn nodes_restart_in_turn_and_only_beside_a_majority() -> Result<()> {
     assert!(absences.is_sorted_by(|earlier, later| earlier.1 < later.0), "{absences:?}");
 
     // The request is pending before the others are lost.
-    let (api, gates) = (lab.admin(0).await, Gates::new(&lab)?);
+    let api = lab.admin(0).await;
+    let gates = Gates::new(&lab)?;
     let (step, job) = gates.run_on("n1", &api, "job").await?;
     lab.operate(0, &["restart", "--no-wait"])?;
     lab.kill_process(2);

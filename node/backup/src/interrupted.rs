@@ -21,7 +21,8 @@ pub struct PausedWorkflow {
 /// the archive shows as not started may have run since.
 pub async fn prepare(store: &dyn Store, now: Timestamp) -> Result<Vec<PausedWorkflow>> {
     let query = unfinished::with_status(unfinished::statuses());
-    let (mut paused, mut after) = (BTreeMap::<Id, PausedWorkflow>::new(), None);
+    let mut paused = BTreeMap::<Id, PausedWorkflow>::new();
+    let mut after = None;
     while let Some(page) = store.next_page::<Execution>(query.clone(), &mut after).await? {
         for mut execution in page {
             if restore_pause::has_unknown_outcome(&execution)
@@ -49,7 +50,9 @@ pub async fn prepare(store: &dyn Store, now: Timestamp) -> Result<Vec<PausedWork
 
 /// Returns the outermost unfinished workflow above a task. Its pause holds everything below it.
 async fn outermost_workflow(store: &dyn Store, task: &Execution) -> Result<Option<Versioned<Execution>>> {
-    let (mut outermost, mut parent, mut seen) = (None, task.parent, BTreeSet::new());
+    let mut outermost = None;
+    let mut parent = task.parent;
+    let mut seen = BTreeSet::new();
     // Imported executions may name any parent, so the links could form a cycle.
     while let Some(id) = parent.filter(|id| seen.insert(*id)) {
         let workflow = match store.read::<Execution>(id).await {

@@ -89,7 +89,8 @@ impl Restarts {
     async fn until_idle(&mut self) -> Result<bool> {
         let requested_at = Instant::now();
         let mut phase = Phase::Waiting { since: requested_at };
-        let (mut next_peer_check, mut hindered_since) = (requested_at, None);
+        let mut next_peer_check = requested_at;
+        let mut hindered_since = None;
         loop {
             let request = self.request().await;
             let is_new = std::mem::replace(&mut self.status.request, request) != request;

@@ -223,7 +223,8 @@ impl<'a> HostRunner<'a> {
 
     /// Runs the command. It is sent again, in another form, only if the host has shown that it hasn't begun.
     async fn execute(&self, session: HostSession<'_>, workspace: &Workspace<'_>) -> HostOutcome {
-        let (command, log) = (&self.task.command, || self.log(session.host));
+        let command = &self.task.command;
+        let log = || self.log(session.host);
         if command.is_raw {
             return session.execute(&Line::verbatim(command.text.clone()), log()).await;
         }

@@ -82,7 +82,8 @@ impl Host {
     }
 
     fn parameters(&self, more: Value) -> Value {
-        let (hosts, cwd) = (here(&self.sshd), self.sshd.directory.path());
+        let hosts = here(&self.sshd);
+        let cwd = self.sshd.directory.path();
         let mut given = object(json!({"hosts": hosts, "cwd": cwd, "cmd": "sh job", "durable": true}));
         given.extend(object(more));
         given.into()

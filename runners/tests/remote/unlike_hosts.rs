@@ -75,7 +75,8 @@ impl Host {
     }
 
     async fn check_values(&self, sudo: bool) {
-        let (env, twice) = (json!({"V": AWKWARD}), format!("<{AWKWARD}>").repeat(2));
+        let env = json!({"V": AWKWARD});
+        let twice = format!("<{AWKWARD}>").repeat(2);
         let quoted = pycompat::shell::quote(AWKWARD);
         for (cmd, stdout) in [
             (&*format!("printf '<%s>' {quoted} \"$V\""), &*twice),
@@ -98,7 +99,8 @@ impl Host {
     }
 
     async fn check_script(&self, sudo: bool) {
-        let (env, twice) = (json!({"V": AWKWARD}), format!("<{AWKWARD}>").repeat(2));
+        let env = json!({"V": AWKWARD});
+        let twice = format!("<{AWKWARD}>").repeat(2);
         let result = self.run_once("test.script", json!({"value": AWKWARD, "env": env, "sudo": sudo})).await;
         assert!(result["stdout"] == twice && result["files"]["data"]["size"] == 70_000, "sudo: {sudo}: {result}");
     }

@@ -55,7 +55,9 @@ pub(super) async fn run(services: &Services, settings: &RecoverySettings, fence:
 
 async fn delete_orphaned_permits(services: &Services, settings: &RecoverySettings, fence: &Fence) -> Result<()> {
     let (store, query) = (&services.store, Query::all().limit(settings.page));
-    let (mut after, mut reviewed, mut has_locks) = (None, HashSet::new(), false);
+    let mut after = None;
+    let mut reviewed = HashSet::new();
+    let mut has_locks = false;
     while let Some(permits) = store.next_page::<Permit>(query.clone(), &mut after).await? {
         let holders: Vec<_> = permits.iter().map(|permit| permit.execution).collect();
         let open = unfinished::needing_permits(services, &holders).await?;

@@ -64,7 +64,9 @@ async fn until_held(bed: &Bed, id: &str) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn restore_starts_no_cleanup_until_a_person_decides() -> Result<()> {
-    let (mut bed, dir, gate) = (Bed::start(NodeOptions::default()).await?, tempfile::tempdir()?, tempfile::tempdir()?);
+    let mut bed = Bed::start(NodeOptions::default()).await?;
+    let dir = tempfile::tempdir()?;
+    let gate = tempfile::tempdir()?;
     let workflows = workflows(&format!("while test -e {}; do sleep 0.1; done", gate.path().display()));
     let files = workflows.iter().flat_map(|(name, runner, definition)| {
         let action = json!({"name": name, "runner_type": runner, "entry_point": format!("workflows/{name}.yaml")});

@@ -15,7 +15,8 @@ async fn executions(bed: &Bed, action: &str) -> Vec<Value> {
 async fn only_work_that_has_ended_with_its_node_is_retried() -> Result<()> {
     let (Some(reachable), Some(lost)) = (Sshd::start(), Sshd::start()) else { return Ok(()) };
     let mut bed = Bed::with_settings(&[("SQUALL_SSH__HOST_KEYS", "off")]).await?;
-    let (hold, starts) = (path(&bed.file("hold", "")?), path(&bed.file("starts", "")?));
+    let hold = path(&bed.file("hold", "")?);
+    let starts = path(&bed.file("starts", "")?);
     let command = |name: &str| format!("echo {name} >>{starts}; while [ -e {hold} ]; do sleep 0.1; done");
     let remote = |name: &str, sshd: &Sshd| {
         let hosts = format!("{}@127.0.0.1:{}", sshd.user, sshd.port);

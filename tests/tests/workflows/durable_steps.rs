@@ -86,7 +86,8 @@ async fn files_and_the_token_work_after_an_adoption() -> Result<()> {
         json!({"pack": "default", "name": "copy", "runner_type": "remote-shell-cmd", "parameters": parameters});
     bed.api.post("/v1/actions", &action).await?;
     let made = bed.ends("core.local", json!({"cmd": "seq 100000 >$SQUALL_OUTPUT_DIR/data"})).await?;
-    let (hosts, data) = (format!("{}@127.0.0.1:{}", sshd.user, sshd.port), &made["result"]["files"]["data"]);
+    let hosts = format!("{}@127.0.0.1:{}", sshd.user, sshd.port);
+    let data = &made["result"]["files"]["data"];
     let id = bed.api.run("default.copy", json!({"hosts": hosts, "data": data})).await?;
     eventually("the command runs", TEST_TIMEOUT, || async { std::fs::metadata(&gate).ok() }).await;
     bed.node.kill();

@@ -126,7 +126,8 @@ mod tests {
         ) {
             let output = words.concat();
             let stream = [b"\x1em4rk stderr\x1e", &output[..], b"\x1em4rk ended code.3\x1e"].concat();
-            let (mut parser, mut found) = (Parser::new("m4rk"), VecDeque::new());
+            let mut parser = Parser::new("m4rk");
+            let mut found = VecDeque::new();
             stream.chunks(size).for_each(|piece| parser.push(piece, &mut found));
             proptest::prop_assert_eq!(found.pop_front(), Some(Message::Output(OutputType::Stderr)));
             proptest::prop_assert_eq!(found.pop_back(), Some(Message::Ended(FinalState::Exited(3))));

@@ -60,7 +60,8 @@ impl Dialer {
 
     pub fn open_until<'a>(&'a self, route: &'a Route, deadline: Deadline) -> BoxFuture<'a, Result<Link, ConnectError>> {
         Box::pin(async move {
-            let (mut adjustments, mut redials) = (Adjustments { banners: Banners::Passed, tried_keys: Vec::new() }, 0);
+            let mut adjustments = Adjustments { banners: Banners::Passed, tried_keys: Vec::new() };
+            let mut redials = 0;
             loop {
                 let error = match self.open_once(route, &adjustments, deadline).await {
                     Ok(link) => return Ok(link),

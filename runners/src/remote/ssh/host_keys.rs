@@ -171,7 +171,9 @@ impl HostVerifier {
             PublicKeyOrCertificate::PublicKey { key, .. } => (key.key_data().clone(), None),
             PublicKeyOrCertificate::Certificate(one) => (one.public_key().clone(), Some(one.clone())),
         };
-        let (this, algorithm, is_certificate) = (self.clone(), key.algorithm(), certificate.is_some());
+        let this = self.clone();
+        let algorithm = key.algorithm();
+        let is_certificate = certificate.is_some();
         let shown = HostKey {
             fingerprint: key.fingerprint(HashAlg::Sha256).to_string(),
             algorithm: Some(algorithm.to_string()),

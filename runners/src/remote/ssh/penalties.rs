@@ -32,7 +32,8 @@ pub struct Penalties(Mutex<HashMap<Server, Instant>>);
 impl Server {
     /// `address` is the one to which the route's host resolves, since a machine may have several names.
     pub fn new(route: &Route, address: &str) -> Self {
-        let (mut hops, mut hop) = (vec![(address.to_ascii_lowercase(), route.port)], route);
+        let mut hops = vec![(address.to_ascii_lowercase(), route.port)];
+        let mut hop = route;
         while let Via::JumpHost(previous) = &hop.via {
             hop = previous;
             hops.push((hop.host.to_ascii_lowercase(), hop.port));
@@ -60,7 +61,8 @@ impl Penalties {
     }
 
     fn try_reserve(&self, server: &Server) -> bool {
-        let (mut debts, now) = (self.0.lock(), Instant::now());
+        let mut debts = self.0.lock();
+        let now = Instant::now();
         debts.retain(|_, until| *until > now);
         let has_room = |server: &Server| debts.get(server).is_none_or(|until| *until <= now + MAX_DEBT);
         let is_free = has_room(server) && server.jump_hosts().all(|hop| has_room(&hop));
@@ -72,7 +74,8 @@ impl Penalties {
 
     /// Replaces a reservation with the charge for the login's outcome.
     pub fn settle(&self, server: &Server, error: Option<&ConnectError>) {
-        let (mut debts, now) = (self.0.lock(), Instant::now());
+        let mut debts = self.0.lock();
+        let now = Instant::now();
         if let Some(until) = debts.get_mut(server) {
             *until = until.checked_sub(PENALTY).unwrap_or(now);
         }

@@ -17,7 +17,8 @@ const UNCONFIRMED: &str = "may still be running there";
 impl Fleet {
     /// Writes the locked action `mark`, and `hold`, whose command logs `(` and `)` around its wait for [`Self::open_gate`].
     fn write_changes(&self, is_hold_locked: bool) -> Result<()> {
-        let (log, gate) = (self.path("log"), self.path("gate"));
+        let log = self.path("log");
+        let gate = self.path("gate");
         self.write("gate", "")?;
         let cmd = format!("printf '(' >>{log}; while [ -e {gate} ]; do sleep 0.1; done; printf ')' >>{log}");
         self.action("hold", "remote-shell-cmd", "", json!({"cmd": fixed(cmd), "timeout": {"default": 600}}))?;
@@ -93,7 +94,8 @@ fn call(name: &str, action: &str, hosts: &str) -> Value {
 async fn a_refused_login_is_repeated_before_the_rollback() -> Result<()> {
     let Some(mut fleet) = Fleet::start(&[]).await? else { return Ok(()) };
     fleet.write_changes(false)?;
-    let (change, undo) = (call("change", "hold", "host:web1"), call("undo", "mark", "host:web1"));
+    let change = call("change", "hold", "host:web1");
+    let undo = call("undo", "mark", "host:web1");
     fleet.locked_steps("roll", json!({"steps": [change], "on_failure": [undo]}))?;
     fleet.st2("pack install ./ops")?;
     let id = fleet.admin.run("ops.roll", json!({"hosts": ["host:web1"]})).await?;
@@ -121,7 +123,8 @@ async fn an_unconfirmed_host_is_reported_and_stays_locked_until_its_command_ends
     let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
     let Some(mut fleet) = Fleet::start(&[("SQUALL_RUNNERS__CONFIRMATION_TIMEOUT", "1s")]).await? else { return Ok(()) };
     fleet.write_changes(false)?;
-    let (change, undo) = (call("change", "hold", "{{ hosts[0] }}"), call("undo", "mark", "{{ hosts | join(',') }}"));
+    let change = call("change", "hold", "{{ hosts[0] }}");
+    let undo = call("undo", "mark", "{{ hosts | join(',') }}");
     fleet.locked_steps("roll", json!({"steps": [change], "on_failure": [undo]}))?;
     fleet.mail_failures(&smtp)?;
     fleet.st2("pack install ./ops")?;

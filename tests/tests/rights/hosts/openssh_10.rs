@@ -25,8 +25,10 @@ async fn tests_of_one_machine_get_the_node_no_ban() -> Result<()> {
     register(&fleet, "app", &sshd, &sshd.user)?;
     register(&fleet, "typo", &sshd, "nobody")?;
     // Each test makes one failed login. Together, they leave no time for a penalty to expire.
-    let (admin, body) = (&fleet.admin, json!({}));
-    let (app, typo) = ("/v1/hosts/app/test", "/v1/hosts/typo/test");
+    let admin = &fleet.admin;
+    let body = json!({});
+    let app = "/v1/hosts/app/test";
+    let typo = "/v1/hosts/typo/test";
     let tests =
         tokio::join!(admin.post(app, &body), admin.post(typo, &body), admin.post(app, &body), admin.post(typo, &body));
     assert_has(tests.0?, "Logged in as");
@@ -77,7 +79,8 @@ async fn a_trusted_fingerprint_may_be_of_any_type() -> Result<()> {
     }
 
     fleet.st2(&format!("host trust app SHA256:{}", "A".repeat(43)))?;
-    let (logins, first) = (sshd.logins(), fingerprint(&sshd.at("host.pub").to_string_lossy()));
+    let logins = sshd.logins();
+    let first = fingerprint(&sshd.at("host.pub").to_string_lossy());
     assert_has(fleet.remote(&fleet.admin, "host:app").await?, &format!("has changed: it is now {first}"));
     assert_eq!(fleet.admin.get("/v1/hosts/app").await?["rejected_key"]["fingerprint"], first);
     assert_eq!(sshd.logins(), logins);

@@ -87,7 +87,9 @@ fn local_mentions(step: &Step) -> Option<(&'static str, Vec<Mention>)> {
 }
 
 fn mentions(script: &str, env: Option<&Object>) -> Vec<Mention> {
-    let (mut found, mut command, mut previous) = (Vec::new(), None, "");
+    let mut found = Vec::new();
+    let mut command = None;
+    let mut previous = "";
     let mut directory = Some(START.to_owned());
     for token in TOKEN.find_iter(script).map(|token| token.as_str().trim_start_matches([' ', '\t'])) {
         let before = std::mem::replace(&mut previous, token);

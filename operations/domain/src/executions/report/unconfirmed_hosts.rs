@@ -44,7 +44,8 @@ pub(crate) async fn report_unconfirmed_hosts(
 /// Returns the jobs of the workflows above a task that can't report its hosts: they have ended before it, or their next
 /// task may wait for the lock that it has kept.
 async fn jobs_above(services: &Services, task: &Execution) -> Result<Vec<Job>> {
-    let (mut jobs, mut next) = (Vec::new(), task.parent);
+    let mut jobs = Vec::new();
+    let mut next = task.parent;
     let mut is_unreported = !task.permits.is_empty();
     for _ in 0..task.depth {
         let Some(id) = next else { break };

@@ -57,7 +57,8 @@ pub(super) fn settle(execution: &mut Execution, unconfirmed: &BTreeSet<String>) 
     if !execution.action_is_workflow
         && let Some(work) = execution.remote_work.take().filter(|_| !unconfirmed.is_empty())
     {
-        let (hosts, details) = (unconfirmed.clone(), work.details);
+        let hosts = unconfirmed.clone();
+        let details = work.details;
         execution.remote_work = Some(Box::new(RemoteWork { hosts, details, ..RemoteWork::default() }));
     }
 }

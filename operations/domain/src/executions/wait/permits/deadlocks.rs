@@ -83,7 +83,8 @@ async fn waiters_below(services: &Services, workflow: Id) -> Result<Vec<Waiter>,
     let mut waiters = Vec::new();
     for parents in Vec::from_iter(workflows.iter().copied().map(Key::from)).chunks(PAGE_SIZE) {
         let delayed = Query::eq("status", Status::Delayed).and(Condition::In("parent", parents.to_vec()));
-        let (delayed, mut after) = (delayed.limit(PAGE_SIZE as u64), None);
+        let delayed = delayed.limit(PAGE_SIZE as u64);
+        let mut after = None;
         while let Some(page) = services.store.next_page::<Execution>(delayed.clone(), &mut after).await? {
             waiters.extend(page.iter().map(|task| Waiter::new(task)).filter(|task| task.keys.iter().any(is_outside)));
         }

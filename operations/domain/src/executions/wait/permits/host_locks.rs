@@ -138,7 +138,8 @@ pub(super) struct HoldersAbove {
 
 impl HoldersAbove {
     pub async fn read(services: &Services, execution: &Execution) -> Result<Self> {
-        let (mut holders, mut next) = (Self::default(), execution.parent);
+        let mut holders = Self::default();
+        let mut next = execution.parent;
         for _ in 0..execution.depth {
             let Some(id) = next else { break };
             let Some(workflow) = Box::pin(large::read(services, id)).await? else { break };

@@ -78,7 +78,8 @@ pub(super) async fn change(
 ) -> Result<BTreeSet<String>> {
     let mut retries = ConflictRetries::default();
     while let Some(mut work) = services.store.read::<UnconfirmedWork>(id).await? {
-        let (before, mut batch) = (work.locks.clone(), Batch::new());
+        let before = work.locks.clone();
+        let mut batch = Batch::new();
         edit(&mut work.doc);
         if work.doc.prune() {
             batch.update(&work);

@@ -78,7 +78,8 @@ async fn find_among_work(
     for work in &earlier {
         for key in work.hosts.values().flat_map(|host| &host.keys) {
             let affected = targets.iter().filter(|target| target.keys.contains(key)).cloned();
-            let (execution, since) = (work.id, work.since);
+            let execution = work.id;
+            let since = work.since;
             withheld.extend(affected.map(|target| WithheldHost { target, key: key.clone(), execution, since }));
         }
     }
