@@ -14,7 +14,7 @@ from .comparison import EXCEPTIONS, InvalidExceptionsError, problems, promised, 
 from .families import InvalidUsageError, all_usages
 from .releases import releases
 from .runner import missing_requirement, run_usages, version_of
-from .upgrade_notes import UPGRADE_NOTES
+from .upgrade_notes import read_notes
 from .usage import Usage, one_in
 
 # The sample has the essential usages, and one in this many of the others.
@@ -59,7 +59,7 @@ def reject(found: list[str]) -> NoReturn:
 
 def check(programs: Path, usages: list[Usage]) -> None:
     try:
-        changes = read_changes(EXCEPTIONS.read_text(), UPGRADE_NOTES.read_text())
+        changes = read_changes(EXCEPTIONS.read_text(), read_notes())
     except InvalidExceptionsError as error:
         reject(str(error).splitlines())
     known, recorded = all_usages(), recordings.read()

@@ -12,7 +12,7 @@ from pathlib import Path
 from timeouts import accepts_any_timeout
 
 from .recordings import Recordings, family
-from .upgrade_notes import UPGRADE_NOTES, sections_with
+from .upgrade_notes import sections_with
 from .usage import Observation, is_at_least
 
 EXCEPTIONS = Path(__file__).with_name("exceptions.ini")
@@ -83,11 +83,11 @@ def note_problems(quotation: str, releases: list[str], is_default: bool, notes: 
     if len(quotation.split()) < MIN_WORDS:
         yield f"`noted` must quote at least {MIN_WORDS} words"
     elif not sections:
-        yield f"`noted` doesn't occur in {UPGRADE_NOTES.name}"
+        yield "`noted` doesn't occur in the upgrade notes"
     elif not later:
         yield f"`noted` must be in the notes of a release after {' and '.join(releases)}"
     elif not any(section.is_about_defaults == is_default for section in later):
-        yield f"`noted` must be among the {'changed defaults' if is_default else 'corrections'} in {UPGRADE_NOTES.name}"
+        yield f"`noted` must be among the {'changed defaults' if is_default else 'corrections'} in the upgrade notes"
 
 
 def lines(entry: dict[str, str], key: str) -> list[str]:

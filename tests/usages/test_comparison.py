@@ -8,7 +8,7 @@ from pathlib import Path
 
 from . import recordings
 from .comparison import EXCEPTIONS, InvalidExceptionsError, problems, read_changes, recording_problems
-from .upgrade_notes import UPGRADE_NOTES
+from .upgrade_notes import read_notes
 from .usage import Observation
 
 RIGHT, WRONG, REFUSED = Observation(True, "whole"), Observation(True, "split"), Observation(False, "403")
@@ -100,7 +100,7 @@ class ComparisonTest(unittest.TestCase):
         for changes, expected in [
             ({"noted": ""}, "`noted` is missing"),
             ({"noted": "list"}, "at least 5 words"),
-            ({"noted": "A long list is sorted by name"}, "doesn't occur in upgrading.md"),
+            ({"noted": "A long list is sorted by name"}, "doesn't occur in the upgrade notes"),
             ({"noted": "A short list keeps its order"}, "a release after 0.5.0"),
             ({"noted": DEFAULT["noted"]}, "among the corrections"),
             (DEFAULT | {"noted": EXCEPTION["noted"], "usages": "routes/a"}, "among the changed defaults"),
@@ -108,7 +108,7 @@ class ComparisonTest(unittest.TestCase):
             with self.subTest(expected):
                 [problem] = check(TODAY, changes)
                 self.assertIn(expected, problem)
-        self.assertTrue(read_changes(EXCEPTIONS.read_text(), UPGRADE_NOTES.read_text()))
+        self.assertTrue(read_changes(EXCEPTIONS.read_text(), read_notes()))
 
     def test_exception_accepts_no_timeout(self) -> None:
         self.assertEqual(check(TODAY, {"new": 'whole\n  {"timeout"'}), ["`new` accepts any timeout"])

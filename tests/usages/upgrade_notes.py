@@ -6,7 +6,8 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-UPGRADE_NOTES = Path(__file__).parents[2] / "docs/operations/upgrading.md"
+ROOT = Path(__file__).parents[2]
+PAGES = ["docs/operations/upgrading.md", "docs/operations/earlier-upgrades.md"]
 LINK = re.compile(r"\[([^\[\]]*)\]\([^()]*\)")
 
 
@@ -17,6 +18,11 @@ class Section:
     text: str
 
 
+def read_notes() -> str:
+    """Returns the notes of all releases."""
+    return "\n".join((ROOT / page).read_text() for page in PAGES)
+
+
 def plain(markdown: str) -> str:
     """Removes the targets of links, backticks and line breaks."""
     return " ".join(LINK.sub(r"\1", markdown).replace("`", "").split())
@@ -25,7 +31,7 @@ def plain(markdown: str) -> str:
 def sections_with(quotation: str, notes: str) -> list[Section]:
     sections = [
         Section(release, part.startswith("Changed defaults"), plain(part))
-        for release, text in re.findall(r"(?ms)^## Upgrade to (\S+)$(.*?)(?=^## |\Z)", notes)
+        for release, text in re.findall(r"(?ms)^## Upgrade to (\S+)$(.*?)(?=^##? |\Z)", notes)
         for part in text.split("\n### ")
     ]
     return [section for section in sections if plain(quotation) in section.text]

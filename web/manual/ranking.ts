@@ -74,6 +74,8 @@ const REPEAT_WEIGHT = 0.8;
 const SURVEYS = [
   "index.html",
   "operations/upgrading.html",
+  "operations/earlier-upgrades.html",
+  "operations/mixed-releases.html",
   "reference/invariants.html",
   "reference/faults.html",
 ];
