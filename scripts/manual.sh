@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Maintains the manual. The programs are those in `SQUALL_TEST_BIN_DIR`, by default the debug build.
-#   scripts/manual.sh test        checks links and generated pages, and runs the examples against a node
+#   scripts/manual.sh test        checks links, generated pages and the reference of steps, and runs the examples against a node
 #   scripts/manual.sh run PAGE... runs only these recipes, such as docs/recipes/poll-a-job.md
 #   scripts/manual.sh generate    writes the generated pages
 set -euo pipefail
@@ -11,7 +11,7 @@ export PYTHONDONTWRITEBYTECODE=1
 # shellcheck source=scripts/venv.sh
 . scripts/venv.sh
 
-generate() {
+python_with_yaml() { # arguments...
     local python=python3 tools=$target/manual-venv
     if ! python3 -c 'import yaml' 2>/dev/null; then
         python=$tools/bin/python
@@ -20,7 +20,11 @@ generate() {
             "$tools/bin/pip" install --quiet PyYAML
         fi
     fi
-    "$python" scripts/generate_reference.py "$programs" "$@"
+    "$python" "$@"
+}
+
+generate() {
+    python_with_yaml scripts/generate_reference.py "$programs" "$@"
 }
 
 run_examples() { # recipes...
@@ -34,6 +38,7 @@ case ${1:-} in
 test)
     python3 tests/manual/links.py
     generate --check
+    python_with_yaml tests/manual/steps_reference.py "$programs"
     python3 tests/manual/expressions.py "$programs"
     run_examples
     ;;
