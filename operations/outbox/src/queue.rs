@@ -1,6 +1,7 @@
 //! Sends the waiting messages of a lane, and records the outcomes.
 
 use std::collections::VecDeque;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -81,6 +82,21 @@ impl Wakeup {
     }
 }
 
+/// Awaits `work` while the lines continue, because they may hold database connections that it needs.
+async fn while_sending<T>(
+    work: impl Future<Output = T>,
+    sending: &mut FuturesUnordered<BoxFuture<'_, Sent>>,
+    finished: &mut Vec<Sent>,
+) -> T {
+    let mut work = pin!(work);
+    loop {
+        tokio::select! {
+            outcome = &mut work => return outcome,
+            Some(sent) = sending.next() => finished.push(sent),
+        }
+    }
+}
+
 impl Outbox {
     pub fn new(services: Arc<Services>, sender: impl Sender + 'static) -> Self {
         Self { services, sender: Box::new(sender), added: Notify::new(), conversations: Mutex::default() }
@@ -103,7 +119,8 @@ impl Outbox {
         let (mut backoff, mut channels) = (new_backoff(lane), Channels::new(lane));
         let mut sending = FuturesUnordered::<BoxFuture<'_, Sent>>::new();
         loop {
-            let pause = match channels.take_waiting(&self.services).await {
+            let mut finished = Vec::new();
+            let pause = match while_sending(channels.take_waiting(&self.services), &mut sending, &mut finished).await {
                 Ok(lines) => {
                     backoff.reset();
                     for line in lines {
@@ -116,6 +133,12 @@ impl Outbox {
                     backoff.next_delay()
                 }
             };
+            if !finished.is_empty() {
+                if finished.into_iter().all(|sent| channels.settle(sent)) {
+                    continue;
+                }
+                return;
+            }
             tokio::select! {
                 Some(sent) = sending.next() => {
                     if !channels.settle(sent) {

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use rusqlite::Connection;
-use tokio::sync::Semaphore;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::task::{JoinError, spawn_blocking};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::connect::ConnectOptions;
 use super::error::closed;
@@ -35,11 +37,10 @@ impl ReadPool {
         self: &Arc<Self>,
         read: impl FnOnce(&Connection) -> Result<T, E> + Send + 'static,
     ) -> Result<T, E> {
-        let permit = Arc::clone(&self.free).acquire_owned().await.map_err(|_| closed())?;
         let caller = Arc::new(());
-        let (pool, watched) = (Arc::clone(self), Arc::downgrade(&caller));
-        let reading = tokio::task::spawn_blocking(move || {
-            let _permit = permit;
+        let pool = Arc::clone(self);
+        let watched = Arc::downgrade(&caller);
+        let run = move |_permit: OwnedSemaphorePermit| {
             let idle = pool.idle.lock().pop();
             let connection = idle.map_or_else(|| pool.options.connect(), Ok).map_err(StoreError::from)?;
             let is_abandoned = move || watched.strong_count() == 0;
@@ -47,8 +48,19 @@ impl ReadPool {
             let found = read(&connection)?;
             pool.idle.lock().push(connection);
             Ok(found)
-        });
-        reading.await.map_err(|error| StoreError::Unavailable(error.to_string()))?
+        };
+        let start = move |permit| spawn_blocking(move || run(permit));
+        let reading = match Arc::clone(&self.free).try_acquire_owned() {
+            Ok(permit) => start(permit),
+            Err(_) => {
+                // A task does the waiting. A caller that is busy with another future would leave its connection unused,
+                // and that future may be waiting for the same connection.
+                let turn = Arc::clone(&self.free).acquire_owned();
+                let waiting = AbortOnDropHandle::new(tokio::spawn(async move { turn.await.map(start) }));
+                waiting.await.map_err(interrupted)?.map_err(|_| closed())?
+            }
+        };
+        reading.await.map_err(interrupted)?
     }
 
     /// Waits for running reads, then closes all connections.
@@ -58,8 +70,37 @@ impl ReadPool {
             drop(all);
         }
         let idle = std::mem::take(&mut *self.idle.lock());
-        if let Err(error) = tokio::task::spawn_blocking(|| drop(idle)).await {
+        if let Err(error) = spawn_blocking(|| drop(idle)).await {
             tracing::debug!(%error, "closing the read connections");
         }
+    }
+}
+
+fn interrupted(error: JoinError) -> StoreError {
+    StoreError::Unavailable(error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+    use std::time::Duration;
+
+    use futures::poll;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn waiting_read_that_its_caller_neglects_holds_up_no_other() {
+        let pool = ReadPool::new(ConnectOptions::reader(":memory:", 64), 1);
+        let (finish, finished) = mpsc::channel();
+        let mut first = Box::pin(pool.read(move |_| Ok::<_, StoreError>(finished.recv().is_ok())));
+        let mut neglected = Box::pin(pool.read(|_| Ok::<_, StoreError>(2)));
+        assert!(poll!(&mut first).is_pending() && poll!(&mut neglected).is_pending());
+        finish.send(()).unwrap();
+        assert_eq!(first.await, Ok(true));
+
+        let later = tokio::time::timeout(Duration::from_secs(30), pool.read(|_| Ok::<_, StoreError>(3)));
+        assert_eq!(later.await, Ok(Ok(3)));
+        assert_eq!(neglected.await, Ok(2));
     }
 }
