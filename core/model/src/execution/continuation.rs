@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::resource::id::Id;
@@ -18,6 +19,34 @@ pub struct Continuation {
     pub edits: Vec<String>,
     /// The approvals in front of this execution.
     pub approvals: Vec<Id>,
+    /// The registered hosts on which the repeated tasks had failed. Maintenance doesn't skip them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub failed_hosts: BTreeSet<String>,
+}
+
+/// The treatment of successes that the `on_failure` of a workflow with steps may have undone.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum AfterRollback {
+    /// The affected steps start again, with all their items.
+    Restart,
+    /// The successes still count.
+    Keep,
+}
+
+impl AfterRollback {
+    pub const ALL: [Self; 2] = [Self::Restart, Self::Keep];
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Restart => "restart",
+            Self::Keep => "keep",
+        }
+    }
+
+    pub fn parse(text: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|choice| choice.as_str() == text)
+    }
 }
 
 impl Continuation {

@@ -49,7 +49,7 @@ use crate::time::Timestamp;
 pub use blocker::Blocker;
 pub use cause::{KeyLink, Purpose, TriggeredBy};
 pub use claim::{Claim, ExternalWork, RunnerInfo};
-pub use continuation::Continuation;
+pub use continuation::{AfterRollback, Continuation};
 pub use control::{CancelMode, HiddenFailure, PauseOrigin, WorkflowRevisions};
 pub use output::{OutputChunk, OutputType};
 pub use start_time::{SecretWait, WindowWait};

@@ -135,6 +135,10 @@ json_struct! {
         reset: Vec<String> = "reset",
         /// Set if hosts, items and tasks that have succeeded are left out.
         failed_only: bool = "failed_only",
+        /// The requester's [choice](crate::execution::AfterRollback).
+        after_rollback: String = "after_rollback",
+        /// Steps of child workflows from which these start again after their rollbacks, such as `deploy[2].patch`.
+        restarts: Vec<String> = "restarts",
         /// Ref of the rule whose unsuccessful run this repeats without changes.
         rule: String = "rule",
         ..rest: OtherMembers,
