@@ -41,7 +41,10 @@ export function reportsOn(
   );
 }
 
-/** Returns the values with which a route also reports on an action, and on nothing else that is new; `null` if there are none. */
+/**
+ * Returns the `packs` and `actions` that add one action to what a route reports on, without adding any other action.
+ * Returns `null` if the route still wouldn't report its failures, for example because it is disabled or excludes the action.
+ */
 export function widened(route: Route, action: string): Pick<Route, "packs" | "actions"> | null {
   const all = [route.pack, ...route.packs];
   const known =
