@@ -201,8 +201,9 @@ impl Attempt<'_> {
     async fn token(&self) -> Result<Option<String>, AttemptError> {
         let principal = self.principal();
         let limits = TokenLimits::of_execution(self.services, self.action, self.execution).await?;
-        let limits = match self.action.capabilities().place {
-            _ if self.action.step_source.is_some() && limits.permissions.is_none() => None,
+        let capabilities = self.action.capabilities();
+        let limits = match capabilities.place {
+            _ if !capabilities.conventions().has_token_by_default && limits.permissions.is_none() => None,
             Place::Node | Place::Process => Some(limits),
             Place::Ssh | Place::Winrm => limits.for_hosts(self.action, &self.parameters.marks, principal),
         };

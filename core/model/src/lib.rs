@@ -25,6 +25,7 @@ pub mod rule;
 pub mod runner;
 pub mod schema;
 pub mod secrets;
+pub mod shorten;
 pub mod suggest;
 pub mod text;
 pub mod time;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use domain::{DomainError, Result};
 use model::Object;
-use workflow::steps::{Steps, has_steps};
+use workflow::source::{Source, action_metadata};
 
 use crate::error::blocking;
 use crate::kind::Kind;
@@ -142,7 +142,7 @@ fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf], only: Op
 
 /// Checks the steps that an action's file may have, and replaces them with the fields that run them.
 fn without_steps(dir: &PackDir, mut file: Metadata) -> Metadata {
-    if file.content.as_ref().is_ok_and(has_steps) {
+    if file.content.as_ref().is_ok_and(|fields| action_metadata(fields, &file.path).is_some()) {
         file.content = read_text(&dir.path.join(&file.path)).map_err(MetadataError::from).and_then(|text| {
             steps(&file.path, &text)
                 .map(Option::unwrap_or_default)
@@ -179,17 +179,13 @@ fn defines_webhook(dir: &PackDir, file: &Metadata) -> bool {
 
 /// Checks the steps of the file at `path`, and returns the metadata of its action; `None` if it has no steps.
 pub fn steps(path: &str, text: &str) -> Result<Option<Object>> {
-    let Ok((serde_json::Value::Object(file), duplicate)) = pycompat::yaml::load_with_duplicate(text) else {
-        return Ok(None);
-    };
-    if !has_steps(&file) {
-        return Ok(None);
-    }
+    let Ok((document, duplicate)) = pycompat::yaml::load_with_duplicate(text) else { return Ok(None) };
+    let Source::Steps(file) = Source::read(document, None) else { return Ok(None) };
     if let Some(duplicate) = duplicate {
         return Err(DomainError::Invalid(format!("{path}: {duplicate}")));
     }
-    Steps::read_valid(&file, path, text).map_err(DomainError::Invalid)?;
-    Ok(Some(workflow::steps::metadata(&file, path)))
+    file.valid_steps(path, text).map_err(DomainError::Invalid)?;
+    Ok(action_metadata(&file.fields, path))
 }
 
 #[cfg(test)]

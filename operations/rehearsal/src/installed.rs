@@ -10,7 +10,7 @@ use domain::{DomainError, Result, Services};
 use model::{Action, WorkflowLanguage};
 use store::{Query, StoreExt};
 use workflow::orquesta::{Definition, Document};
-use workflow::steps::{Steps, has_steps};
+use workflow::source::Source;
 
 use crate::pack::{MAX_FILE_BYTES, entry_file};
 use crate::secret_references::with_stand_ins;
@@ -42,11 +42,12 @@ impl InstalledWorkflow {
             pack.dir.name.clone_from(&plan.action.pack);
             let definition = draft.clone().map_or_else(|| pack.read_text(&file), Ok)?;
             // The tests report an invalid definition.
-            let tasks = Document::load(&definition).map(|document| {
-                let translated =
-                    has_steps(document.root()).then(|| Steps::read(document.root()).0.translate(&definition));
-                Definition::read(&translated.unwrap_or(document)).tasks
-            });
+            let document = match Source::load(&definition, None) {
+                Ok(Source::Steps(file)) => Some(file.steps.translate(&definition)),
+                Ok(Source::Orquesta(written)) => Document::from_value(written).ok(),
+                Ok(Source::Chain(_) | Source::Mistral(_)) | Err(_) => None,
+            };
+            let tasks = document.map(|document| Definition::read(&document).tasks);
             let references: Vec<_> = tasks.unwrap_or_default().into_values().filter_map(|task| task.action).collect();
             Ok((Self { pack, plan: plan.clone(), file, definition }, references))
         })

@@ -154,7 +154,7 @@ impl RemoteShell {
             is_raw: parameters.get("raw").and_then(Value::as_bool).unwrap_or(false),
             may_have_inserted_escapes: fish::may_have_inserted_escapes(&line, as_written(run, &line)),
             quote_cwd: script.is_some(),
-            keeps_stderr: run.action.step_source.is_some(),
+            keeps_stderr: run.action.capabilities().conventions().keeps_stderr,
             environment: Environment::new(),
             sudo: parameters.get("sudo").and_then(Value::as_bool).unwrap_or(false),
             sudo_password: text(parameters, "sudo_password").map(str::to_owned),

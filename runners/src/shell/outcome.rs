@@ -83,7 +83,7 @@ pub enum OutputForm {
 impl OutputForm {
     /// Steps and choices must keep `1.10` from becoming `1.1`.
     pub fn of(run: &Attempt<'_>) -> Self {
-        if run.action.step_source.is_some() {
+        if !run.action.capabilities().conventions().parses_output {
             Self::Text
         } else if run.execution.context.server.choices_for.is_present() {
             Self::Choices

@@ -14,7 +14,7 @@ impl StepScript {
     pub const FILE: &str = "step";
 
     pub fn of(action: &Action) -> Option<Self> {
-        Some(Self { text: action.step_source.clone()? })
+        Some(Self { text: action.step_script()?.to_owned() })
     }
 
     /// Returns the quoted words before the file in a command line. The file itself isn't executed: that fails while a process

@@ -89,7 +89,7 @@ impl WorkflowRunner {
 impl Workflows {
     /// Reads and inspects a workflow of `orquesta`, and begins it.
     async fn begin_orquesta(&self, run: &mut Attempt<'_>) -> Result<(), HandoffError> {
-        let mut document = match &run.action.step_source {
+        let mut document = match run.action.nested_steps() {
             Some(nested) => {
                 let definition = serde_json::from_str(nested).map_err(AttemptError::from)?;
                 Document::from_value(definition).map_err(AttemptError::from)?

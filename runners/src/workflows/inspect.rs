@@ -6,11 +6,12 @@ use std::sync::{Arc, LazyLock};
 use api::workflows::{ExpressionLanguage, WorkflowFault, WorkflowFaultKind, WorkflowFaultSeverity};
 use domain::{DomainError, Services};
 use expr::TextCache;
-use model::Object;
+use model::{Object, WorkflowLanguage};
 use serde_json::Value;
 use workflow::mistral::{self, PackCall, Workbook};
 use workflow::orquesta::{Definition, Document, InspectionFault, LoadError, inspect};
-use workflow::steps::{Body, Fault, Steps, has_steps};
+use workflow::source::Source;
+use workflow::steps::{Body, Fault, Steps};
 
 /// Variables that every workflow gets.
 const GIVEN: [&str; 2] = ["st2", "parent"];
@@ -38,17 +39,19 @@ static INSPECTED: LazyLock<TextCache<Result<Arc<InspectedDefinition>, LoadError>
 
 impl InspectedDefinition {
     fn read(text: &str) -> Result<Arc<Self>, LoadError> {
-        let mut document = Document::load(text)?;
-        let (steps, faults) = if has_steps(document.root()) {
-            let (steps, faults) = Steps::read(document.root());
-            document = steps.translate(text);
-            let show = |fault: Fault| WorkflowFault {
-                spec_path: Some(fault.path),
-                ..WorkflowFault::new(WorkflowFaultKind::Syntax, fault.message)
-            };
-            (Some(steps), faults.into_iter().map(show).collect())
-        } else {
-            (None, inspect(&document, &GIVEN).into_iter().map(shown).collect())
+        let (document, steps, faults) = match Source::load(text, Some(WorkflowLanguage::Orquesta))? {
+            Source::Steps(file) => {
+                let show = |fault: Fault| WorkflowFault {
+                    spec_path: Some(fault.path),
+                    ..WorkflowFault::new(WorkflowFaultKind::Syntax, fault.message)
+                };
+                (file.steps.translate(text), Some(file.steps), file.faults.into_iter().map(show).collect())
+            }
+            Source::Orquesta(written) | Source::Chain(written) | Source::Mistral(written) => {
+                let document = Document::from_value(written)?;
+                let faults = inspect(&document, &GIVEN).into_iter().map(shown).collect();
+                (document, None, faults)
+            }
         };
         let size = document.as_json().len();
         Ok(Arc::new(Self { definition: Definition::read(&document), document, steps, faults, size }))

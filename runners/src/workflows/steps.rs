@@ -6,7 +6,8 @@ use content::revisions::activation;
 use domain::executions::Task;
 use domain::{DomainError, Result, Services};
 use model::{Execution, Object};
-use workflow::steps::{StepAction, StepRequest, Steps};
+use workflow::source::Source;
+use workflow::steps::{StepAction, StepRequest};
 
 const TIMEOUT: &str = "timeout";
 
@@ -60,9 +61,9 @@ async fn current_script(services: &Services, task: &Task<'_>, step: &StepRequest
     };
     let (path, name) = (directory.map(|directory| directory.join(file)), task.name.to_owned());
     let read = move || {
-        let file = pycompat::yaml::load(&std::fs::read_to_string(path.as_ref()?).ok()?).ok()?;
-        let (steps, faults) = Steps::read(file.as_object()?);
-        steps.script(&name).filter(|_| faults.is_empty())
+        let text = std::fs::read_to_string(path.as_ref()?).ok()?;
+        let Ok(Source::Steps(file)) = Source::load(&text, None) else { return None };
+        file.steps.script(&name).filter(|_| file.faults.is_empty())
     };
     let found = tokio::task::spawn_blocking(move || budget::wait::compute_blocking(read))
         .await

@@ -73,7 +73,7 @@ impl Walk {
             Program::Script | Program::PowerShell => "witness.sh",
             Program::Python => "a.py",
             Program::Workflow => "workflows/idle.yaml",
-            Program::BuiltIn | Program::Given => "",
+            Program::BuiltIn | Program::Given | Program::Steps | Program::StepScript | Program::NestedSteps => "",
         };
         self.site.action(&runner.name, &runner.name, entry_point, parameters)
     }

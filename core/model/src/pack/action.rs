@@ -89,6 +89,7 @@ pub struct Action {
     #[serde(default)]
     pub metadata_file: String,
     /// The script or the nested list of a workflow's step. Such an action is never registered: only its executions have it.
+    /// [`Self::step_script`] and [`Self::nested_steps`] read it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
     pub step_source: Option<String>,
@@ -97,12 +98,6 @@ pub struct Action {
 impl Action {
     /// Separates the ref of a workflow from the name of its step, in the ref of the step's action.
     pub const STEP_SEPARATOR: char = '/';
-
-    /// Returns `true` for a workflow whose steps are in its metadata file.
-    pub fn has_steps(&self) -> bool {
-        self.runner_type == crate::WorkflowLanguage::Orquesta.runner_type()
-            && self.metadata_file.strip_prefix("actions/") == Some(&self.entry_point)
-    }
 
     /// `calling_pack` is that of the workflow which has the action as a task, if any.
     pub fn is_callable_from(&self, calling_pack: Option<&str>) -> bool {

@@ -5,11 +5,13 @@
 
 mod bundled;
 mod control;
+mod steps;
 mod types;
 
 use serde_json::Value;
 
 pub use self::control::{Control, Shell, has_listed_values};
+pub use self::steps::Conventions;
 use crate::Action;
 use crate::schema::{Passing, shadows_runner};
 
@@ -38,7 +40,14 @@ pub enum Program {
     /// The entry point, which gets them as literals.
     PowerShell,
     Python,
+    /// The entry point, in the language of the runner.
     Workflow,
+    /// The metadata file, which is also the entry point.
+    Steps,
+    /// The script of a step, which the action itself has.
+    StepScript,
+    /// The nested list of a step, which the action itself has.
+    NestedSteps,
 }
 
 /// The place where an action's code runs.
@@ -106,13 +115,19 @@ impl Capabilities {
 
 impl Program {
     pub const fn has_entry_point(self) -> bool {
-        !matches!(self, Self::BuiltIn | Self::Given)
+        !matches!(self, Self::BuiltIn | Self::Given) && !self.is_step()
+    }
+
+    /// Returns `true` if the action was made for one step of a workflow, and isn't registered.
+    pub const fn is_step(self) -> bool {
+        matches!(self, Self::StepScript | Self::NestedSteps)
     }
 }
 
 impl Action {
     pub fn capabilities(&self) -> Capabilities {
-        Capabilities::of_action(&self.reference, &self.runner_type)
+        let declared = Capabilities::of_action(&self.reference, &self.runner_type);
+        Capabilities { program: self.program(declared.program), ..declared }
     }
 
     /// Returns `true` for the actions of Squall's own packs, except the samples. All their parameters are declared.

@@ -42,7 +42,7 @@ pub(super) async fn parse(
     domain::executions::pools::require_support(ctx.services(), action.pool.is_some())?;
     domain::executions::admit::require_support(ctx.services(), &action)?;
     refuse_system_pack(&action.pack)?;
-    if action.has_steps() {
+    if action.capabilities().program == model::runner::Program::Steps {
         checks::steps::require_edition(ctx.services(), &action.pack).await?;
     }
     if action.name.is_empty() || action.name.contains('/') {

@@ -7,6 +7,7 @@ use auth::{Permission, Target};
 use content::checks::steps;
 use content::registration::action_shares;
 use domain::rendering::authorship::SavedContent;
+use model::runner::Program;
 use model::{Action, Id, RoleAssignment};
 use serde_json::json;
 use store::{Batch, Query as Find, StoreExt};
@@ -78,7 +79,7 @@ fn require(ctx: &RequestContext, permission: Permission, pack: &str, name: &str)
 
 /// Returns the clone. Its script is named after the clone and lies in the directory of the original's.
 fn renamed(source: &Action, pack: &str, name: &str, id: Id) -> Action {
-    let entry_point = if source.has_steps() {
+    let entry_point = if source.capabilities().program == Program::Steps {
         format!("{name}.yaml")
     } else if source.entry_point.is_empty() {
         String::new()
@@ -108,7 +109,7 @@ async fn copies(ctx: &RequestContext, source: &Action, clone: &Action) -> Result
     if !source.entry_point.is_empty() {
         let from = files::locate(ctx, &source.pack, &format!("actions/{}", source.entry_point)).await?;
         let script = files::read(&from, &source.entry_point, u64::MAX).await?;
-        if source.has_steps() {
+        if source.capabilities().program == Program::Steps {
             steps::require_edition(ctx.services(), &clone.pack).await?;
             let text = steps::renamed(&String::from_utf8_lossy(&script.bytes), &clone.name)?;
             return Ok(vec![FileChange::write(&clone.metadata_file, text)]);

@@ -17,7 +17,8 @@ const ACTIONS: &str = "actions";
 /// Returns the paths of entry point and metadata file, relative to the pack.
 fn files_of(action: &Action) -> Vec<String> {
     let entry_point = (!action.entry_point.is_empty()).then(|| format!("{ACTIONS}/{}", action.entry_point));
-    let metadata = (!action.metadata_file.is_empty() && !action.has_steps()).then(|| action.metadata_file.clone());
+    let metadata =
+        Some(action.metadata_file.clone()).filter(|file| !file.is_empty() && entry_point.as_ref() != Some(file));
     entry_point.into_iter().chain(metadata).collect()
 }
 

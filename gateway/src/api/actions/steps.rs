@@ -11,13 +11,14 @@ const FILES: &str = "data_files";
 /// Replaces the fields of a request with those of the file that it saves. A body that has steps itself is that file.
 pub(super) async fn with_metadata(mut body: Object) -> Result<Object> {
     let text_of = |body: &Object, field: &str| body.get(field).and_then(Value::as_str).unwrap_or_default().to_owned();
-    if steps::has_steps(&body) {
-        let name = format!("{}.yaml", text_of(&body, "name"));
+    let name = format!("{}.yaml", text_of(&body, "name"));
+    if let Some(metadata) = steps::action_metadata(&body, &format!("actions/{name}")) {
         let mut file = body.clone();
         file.retain(|field, _| !["id", "uid", "ref", "pack", "metadata_file", FILES].contains(&field.as_str()));
         body.insert(FILES.to_owned(), json!([{"file_path": name, "content": pycompat::yaml::dump(&file.into())}]));
-        body.insert("metadata_file".to_owned(), format!("actions/{name}").into());
-        body.insert("entry_point".to_owned(), name.into());
+        body.extend(
+            metadata.into_iter().filter(|(field, _)| matches!(field.as_str(), "metadata_file" | "entry_point")),
+        );
     }
     let (path, entry_point) = (text_of(&body, "metadata_file"), text_of(&body, "entry_point"));
     let mut files = body.get(FILES).and_then(Value::as_array).into_iter().flatten();

@@ -73,9 +73,8 @@ pub(super) fn action_name(content: &[u8]) -> Option<String> {
 
 fn metadata(path: &str, content: &[u8]) -> Option<Metadata> {
     let file = pycompat::yaml::load(std::str::from_utf8(content).ok()?).ok()?;
-    let of_steps =
-        file.as_object().filter(|file| steps::has_steps(file)).map(|file| steps::metadata(file, path).into());
-    serde_json::from_value(of_steps.unwrap_or(file)).ok()
+    let of_steps = file.as_object().and_then(|file| steps::action_metadata(file, path));
+    serde_json::from_value(of_steps.map_or(file, Into::into)).ok()
 }
 
 /// Returns the action that a file defines, if it is the metadata of one.

@@ -2,7 +2,7 @@
 
 use domain::{Result, Services};
 use model::{Edition, Object};
-pub use workflow::steps::{has_steps, metadata};
+pub use workflow::source::action_metadata;
 
 use super::invalid;
 pub use crate::read::steps as read;

@@ -124,14 +124,12 @@ impl PackSource {
 
     fn read_file(&mut self, kind: FileKind, file: &str, findings: &mut Findings) -> Option<Metadata> {
         let (place, mut content) = (Place::file(file), self.files.mapping(file, Severity::Error, findings)?);
-        if let Some(written) =
-            content.as_object().filter(|written| kind == FileKind::Action && checks::steps::has_steps(written))
-        {
+        let of_action = content.as_object().filter(|_| kind == FileKind::Action);
+        if let Some(mut metadata) = of_action.and_then(|written| checks::steps::action_metadata(written, file)) {
             let manifest = read_object(&self.files.dir.path.join("pack.yaml")).unwrap_or_default();
             if let Err(error) = checks::steps::check_edition(&self.files.dir.name, &manifest) {
                 findings.error(Code::InvalidDefinition, place.at("steps"), error.to_string());
             }
-            let mut metadata = checks::steps::metadata(written, file);
             // The check of the workflow reports them.
             metadata.retain(|field, _| definitions::ACTION["properties"].get(field).is_some());
             content = metadata.into();

@@ -346,7 +346,7 @@ impl<'a> PackRegistration<'a> {
                 PackResource::Sensor(sensor) => upsert(services, &query, *sensor).await?,
                 PackResource::Rule(input) => self.rule(&query, *input).await?,
                 PackResource::Action(action) => {
-                    if action.has_steps() {
+                    if action.capabilities().program == model::runner::Program::Steps {
                         checks::steps::check_edition(self.name(), self.files.manifest.fields()?)?;
                     }
                     checks::file_parameters::require_everywhere(services, &action)?;

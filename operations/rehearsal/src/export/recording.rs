@@ -210,7 +210,7 @@ impl Recorder<'_> {
                 ..MockExecution::default()
             };
             let plan = Plan::of_execution(self.services, child).await?;
-            let is_script = plan.action.step_source.is_some() && !plan.is_workflow();
+            let is_script = plan.action.step_script().is_some();
             let parameters =
                 if is_script { script_fields(&plan.action.parameters, to_object(&parameters)) } else { parameters };
             recorded.push(RecordedChild { mock, parameters });

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use api::test_files::WorkflowTest;
 use api::workflow_tests::{TestFailure, WorkflowCoverage};
 use workflow::orquesta::{Document, InspectionFault, Program, Task, inspect};
-use workflow::steps::{Steps, has_steps};
+use workflow::source::Source;
 
 use self::coverage::Coverage;
 pub(crate) use self::driver::Rehearsal;
@@ -41,21 +41,17 @@ impl TestedWorkflow {
         if let Some(entry_point) = value["entry_point"].as_str() {
             return Err(format!("{file} is the metadata of an action. Did you mean \"actions/{entry_point}\"?"));
         }
-        if value.get("chain").is_some() || workflow::mistral::is_mistral(&value) {
-            return Err(format!("{file} is not an Orquesta workflow"));
-        }
-        let document = Document::load(definition).map_err(|error| format!("{file}: {error}"))?;
-        if has_steps(document.root()) {
-            let document = Steps::read_valid(document.root(), file, definition)?.translate(definition).with_file(file);
-            return Ok(Self {
-                file: file.to_owned(),
-                program: Program::from_document(&document),
-                faults: Vec::new(),
-                coverage: Coverage::default(),
-            });
-        }
-        let (program, faults) =
-            (Program::from_document(&document.with_behavior(pack.behavior)), inspect(&document, &GIVEN_VARIABLES));
+        let (program, faults) = match Source::load(definition, None).map_err(|error| format!("{file}: {error}"))? {
+            Source::Steps(steps) => {
+                let document = steps.valid_steps(file, definition)?.translate(definition).with_file(file);
+                (Program::from_document(&document), Vec::new())
+            }
+            Source::Orquesta(written) => {
+                let document = Document::from_value(written).map_err(|error| format!("{file}: {error}"))?;
+                (Program::from_document(&document.with_behavior(pack.behavior)), inspect(&document, &GIVEN_VARIABLES))
+            }
+            Source::Chain(_) | Source::Mistral(_) => return Err(format!("{file} is not an Orquesta workflow")),
+        };
         Ok(Self { file: file.to_owned(), program, faults, coverage: Coverage::default() })
     }
 

@@ -10,7 +10,7 @@ mod syntax;
 mod tests;
 mod translation;
 
-use model::{Object, WorkflowLanguage};
+use model::{Object, WorkflowLanguage, shorten};
 use pycompat::yaml::Outline;
 use serde_json::Value;
 
@@ -22,6 +22,8 @@ pub use self::translation::{StepTask, StepsOrigin};
 pub const FIELDS: [&str; 5] = ["steps", "on_failure", "finally", "timeout", "output"];
 /// JSON Schema of these fields, for editors.
 pub const SCHEMA: &str = include_str!("schema.yaml");
+/// Each fault takes a search of the file for its line, and of the known names for a suggestion.
+const MAX_FAULTS: usize = 100;
 
 /// A mistake in the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,7 +37,8 @@ pub struct Fault {
 
 impl Fault {
     fn new(path: &str, word: Option<&str>, message: impl Into<String>) -> Self {
-        Self { path: path.to_owned(), word: word.map(str::to_owned), message: message.into() }
+        let message = shorten::message(&message.into()).into_owned();
+        Self { path: path.to_owned(), word: word.map(str::to_owned), message }
     }
 
     /// Returns the message after `FILE:LINE`.
@@ -44,31 +47,44 @@ impl Fault {
     }
 }
 
-pub fn has_steps(file: &Object) -> bool {
-    file.contains_key("steps") && !["tasks", "chain", "version"].iter().any(|key| file.contains_key(*key))
+/// A file of steps, as [the loader](crate::source) has read it.
+#[derive(Debug, Clone)]
+pub struct StepsFile {
+    /// As they are written.
+    pub fields: Object,
+    /// They may run only if there are no faults.
+    pub steps: Steps,
+    pub faults: Vec<Fault>,
 }
 
-impl Steps {
-    /// Reads a file. Its steps may run only if there are no faults.
-    pub fn read(file: &Object) -> (Self, Vec<Fault>) {
-        let (steps, mut faults) = syntax::read(file);
+impl StepsFile {
+    pub(crate) fn read(fields: Object) -> Self {
+        let (steps, mut faults) = syntax::read(&fields);
         references::check(&steps, &mut faults);
-        (steps, faults)
+        if let Some(next) = faults.get_mut(MAX_FAULTS) {
+            next.message = format!("Only the first {MAX_FAULTS} mistakes are listed. This is the place of the next.");
+        }
+        faults.truncate(MAX_FAULTS + 1);
+        Self { fields, steps, faults }
     }
 
-    /// Like [`Self::read`], for the file at `path` that has this text. The error has a line for each fault.
-    pub fn read_valid(file: &Object, path: &str, text: &str) -> Result<Self, String> {
-        let (steps, faults) = Self::read(file);
-        if faults.is_empty() {
-            return Ok(steps);
+    /// Returns the steps of the file at `path` that has this text, or else an error with a line for each fault.
+    pub fn valid_steps(&self, path: &str, text: &str) -> Result<&Steps, String> {
+        if self.faults.is_empty() {
+            return Ok(&self.steps);
         }
         let outline = Outline::new(text);
-        Err(Vec::from_iter(faults.iter().map(|fault| fault.describe(path, &outline))).join("\n"))
+        Err(Vec::from_iter(self.faults.iter().map(|fault| fault.describe(path, &outline))).join("\n"))
     }
+}
+
+/// Returns `true` if further faults wouldn't be listed, so that the checks can stop.
+const fn is_full(faults: &[Fault]) -> bool {
+    faults.len() > MAX_FAULTS
 }
 
 /// Returns the metadata of the action that runs a file with steps, which is at `path` in its pack.
-pub fn metadata(file: &Object, path: &str) -> Object {
+pub(crate) fn metadata(file: &Object, path: &str) -> Object {
     let mut metadata = file.clone();
     metadata.retain(|field, _| !FIELDS.contains(&field.as_str()));
     metadata.insert("runner_type".to_owned(), WorkflowLanguage::Orquesta.runner_type().into());

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use expr::workflow::steps::{is_template, single_expression};
-use model::{Object, suggest};
+use model::{Object, shorten, suggest};
 use serde_json::Value;
 
-use super::{FIELDS, Fault};
+use super::{FIELDS, Fault, is_full};
 use crate::orquesta::spec::quantities::{self, Batches, Expected, ItemCount};
 use crate::orquesta::{COMMANDS, CleanupSection};
 
@@ -163,13 +163,18 @@ fn advice(key: &str) -> Option<&'static str> {
 
 impl Reader {
     fn fault(&mut self, path: &str, key: &str, message: impl Into<String>) {
-        self.faults.push(Fault::new(&below(path, key), None, message));
+        if !is_full(&self.faults) {
+            self.faults.push(Fault::new(&below(path, key), None, message));
+        }
     }
 
     fn check_keys(&mut self, fields: &Object, path: &str, known: &[&str]) {
         for key in fields.keys().filter(|key| !known.contains(&key.as_str())) {
+            if is_full(&self.faults) {
+                return;
+            }
             let hint = advice(key).map_or_else(|| suggest::hint(key, known), str::to_owned);
-            self.fault(path, key, format!("Unknown field \"{key}\".{hint}"));
+            self.fault(path, key, format!("Unknown field \"{}\".{hint}", shorten::name(key)));
         }
     }
 

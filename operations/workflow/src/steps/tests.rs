@@ -1,11 +1,16 @@
 use super::*;
+use crate::source::Source;
 
 fn faults(steps: &str) -> String {
     let text = format!(
         "name: a\nparameters: {{hosts: {{type: array}}}}\nsteps:\n  - {{name: first, run: date}}\n  - {steps}\n"
     );
-    let file = pycompat::yaml::load(&text).unwrap();
-    Steps::read_valid(file.as_object().unwrap(), "a.yaml", &text).err().unwrap_or_default()
+    faults_in(&text)
+}
+
+fn faults_in(text: &str) -> String {
+    let Ok(Source::Steps(file)) = Source::load(text, None) else { panic!("no steps in {text}") };
+    file.valid_steps("a.yaml", text).err().unwrap_or_default()
 }
 
 #[test]

@@ -24,7 +24,8 @@ use model::{Action, PackBehavior, WorkflowLanguage, suggest};
 use pycompat::yaml::Outline;
 use serde_json::Value;
 use workflow::orquesta::{Definition, FaultCause, InspectionFault};
-use workflow::steps::{Body, Steps, has_steps};
+use workflow::source::Source;
+use workflow::steps::{Body, Steps};
 
 use super::calls::Call;
 use super::code::Notation;
@@ -77,13 +78,11 @@ fn inspect(
     place: &Place,
     findings: &mut Findings,
 ) -> Option<Workflow> {
-    match language {
-        WorkflowLanguage::Orquesta => match document.as_object().filter(|file| has_steps(file)) {
-            Some(file) => Some(steps::read(file, place, findings)),
-            None => orquesta::read(document, behavior, place, findings),
-        },
-        WorkflowLanguage::ActionChain => chain::read(document, place, findings),
-        WorkflowLanguage::Mistral => mistral::read(&document, place, findings),
+    match Source::read(document, Some(language)) {
+        Source::Steps(file) => Some(steps::read(*file, place, findings)),
+        Source::Orquesta(document) => orquesta::read(document, behavior, place, findings),
+        Source::Chain(document) => chain::read(document, place, findings),
+        Source::Mistral(document) => mistral::read(&document, place, findings),
     }
 }
 
@@ -202,9 +201,10 @@ impl Workflow {
 /// Returns the likely mistakes in an Orquesta definition that don't keep it from starting. Blocks.
 pub fn workflow_warnings(text: &str, behavior: PackBehavior) -> Vec<WorkflowFault> {
     budget::wait::compute_blocking(|| {
-        let document = pycompat::yaml::load(text).ok().filter(|document| {
-            !workflow::mistral::is_mistral(document) && !document.as_object().is_some_and(has_steps)
-        });
+        let document = match pycompat::yaml::load(text).map(|document| Source::read(document, None)) {
+            Ok(Source::Orquesta(document)) => Some(document),
+            Ok(Source::Steps(_) | Source::Chain(_) | Source::Mistral(_)) | Err(_) => None,
+        };
         let mut findings = Findings::default();
         findings.bounded(&Place::default(), |findings| {
             let Some(workflow) = document.and_then(|document| orquesta::review(&document, behavior, findings)) else {

@@ -1,7 +1,6 @@
 //! Checks of workflows that are lists of steps.
 
-use model::Object;
-use workflow::steps::{Body, Steps};
+use workflow::steps::{Body, StepsFile};
 
 use super::{Workflow, config_keys, shared_paths};
 use crate::lint::calls::Call;
@@ -9,8 +8,8 @@ use crate::lint::code::Notation;
 use crate::lint::findings::{Findings, Place};
 use crate::lint::report::Code;
 
-pub fn read(file: &Object, place: &Place, findings: &mut Findings) -> Workflow {
-    let (steps, faults) = Steps::read(file);
+pub fn read(file: StepsFile, place: &Place, findings: &mut Findings) -> Workflow {
+    let StepsFile { fields, steps, faults } = file;
     for fault in faults {
         findings.error(
             Code::InvalidDefinition,
@@ -36,7 +35,7 @@ pub fn read(file: &Object, place: &Place, findings: &mut Findings) -> Workflow {
             });
         }
     }
-    let config_reads = config_keys::find(&file.clone().into(), place);
+    let config_reads = config_keys::find(&fields.into(), place);
     Workflow {
         notation: Notation::Plain,
         inputs: Vec::new(),

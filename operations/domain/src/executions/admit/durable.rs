@@ -10,8 +10,9 @@ use crate::{Feature, Services};
 
 /// Returns `true` if an action's scripts are to outlive their node. `parameter` is the value of the runner's `durable`.
 pub fn is_durable(services: &Services, action: &Action, parameter: Option<&Value>) -> bool {
-    action.capabilities().place == Place::Ssh
-        && parameter.and_then(Value::as_bool).unwrap_or(action.step_source.is_some())
+    let capabilities = action.capabilities();
+    capabilities.place == Place::Ssh
+        && parameter.and_then(Value::as_bool).unwrap_or(capabilities.conventions().is_durable_by_default)
         && services.supports(Feature::DURABLE_SCRIPTS)
 }
 

@@ -152,7 +152,7 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
 
 /// Fails if an action has attributes that some node of the cluster would reject or ignore.
 pub fn require_support(services: &Services, action: &model::Action) -> Result<()> {
-    if action.has_steps() {
+    if action.capabilities().program == model::runner::Program::Steps {
         services.require(Feature::STEPS)?;
     }
     if action.internal {

@@ -151,7 +151,7 @@ impl<'a> Task<'a> {
 
     /// Returns `true` for the script or nested list of a step, which whoever wrote the workflow may run.
     fn is_own_step(&self) -> bool {
-        self.former_action.as_ref().is_some_and(|action| action.step_source.is_some())
+        self.former_action.as_ref().is_some_and(|action| action.capabilities().program.is_step())
     }
 
     /// Returns the values that a re-run gives this item, or else its whole task.

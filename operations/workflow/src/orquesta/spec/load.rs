@@ -50,11 +50,7 @@ impl Document {
     /// Parses a definition. Returns a [`LoadError`] if the text isn't valid YAML, or if its structure is too different
     /// from a definition to be inspected.
     pub fn load(text: &str) -> Result<Self, LoadError> {
-        match pycompat::yaml::load_with_duplicate(text) {
-            Ok((value, None)) => Self::from_value(value),
-            Ok((_, Some(duplicate))) => Err(LoadError::Yaml(duplicate.message)),
-            Err(error) => Err(LoadError::Yaml(error.to_string())),
-        }
+        Self::from_value(crate::source::parse(text)?)
     }
 
     /// Expands the short forms of a parsed definition. Fails like [`Self::load`].

@@ -16,6 +16,7 @@ use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::host::selection::{HostList, HostSelection};
 use model::host::selector::{HostItem, chosen_items, has_selector, list_in};
 use model::origin::{Chooser, Form, Marks};
+use model::runner::Program;
 use model::{Execution, OwnedPrincipal};
 
 pub use self::checks::require_no_other_login;
@@ -154,7 +155,8 @@ async fn is_label(services: &Services, plan: &Plan, execution: &Execution, list:
     if !services.catalog.hosts().await?.has_hosts {
         return Ok(true);
     }
-    let expects_selectors = plan.action.has_steps() || host_locks::is_locking(services, execution).await?;
+    let expects_selectors =
+        plan.action.capabilities().program == Program::Steps || host_locks::is_locking(services, execution).await?;
     Ok(!expects_selectors && !crate::hosts::is_any_known(services, list).await?)
 }
 

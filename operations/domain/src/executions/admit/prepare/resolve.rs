@@ -49,7 +49,7 @@ pub(super) async fn resolve(services: &Services, mut request: ExecutionRequest) 
     require_features(services, &plan, &request)?;
     if request.draft.is_none() {
         // A nested list of steps has the authors of its workflow.
-        request.draft_authors.retain(|_| plan.is_workflow() && plan.action.step_source.is_some());
+        request.draft_authors.retain(|_| plan.action.capabilities().program == model::runner::Program::NestedSteps);
     } else if request.draft_authors.is_empty() {
         request.draft_authors.extend(request.context.requester().map(OwnedPrincipal::from));
     }
@@ -119,7 +119,7 @@ fn require_features(services: &Services, plan: &Plan, request: &ExecutionRequest
 async fn find_plan(services: &Services, request: &mut ExecutionRequest) -> Result<Arc<Plan>> {
     // Read first, so that the revision is never newer than the plan.
     let revision = services.catalog.revision(request.action.split('.').next().unwrap_or_default()).await?;
-    let is_step = request.former_action.as_ref().is_some_and(|action| action.step_source.is_some());
+    let is_step = request.former_action.as_ref().is_some_and(|action| action.capabilities().program.is_step());
     let registered = if is_step { None } else { services.catalog.plan(&request.action).await? };
     let plan = match request.former_action.take() {
         Some(action) if registered.as_ref().is_none_or(|plan| !Arc::ptr_eq(&plan.action, &action)) => {
