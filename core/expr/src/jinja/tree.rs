@@ -3,7 +3,7 @@
 use minijinja::machinery::ast::{CallArg, Expr, Stmt};
 
 /// The operands of an expression, in the order of their evaluation as far as names are concerned.
-pub(super) fn operands<'a, 't>(expr: &'a Expr<'t>) -> Vec<&'a Expr<'t>> {
+pub(crate) fn operands<'a, 't>(expr: &'a Expr<'t>) -> Vec<&'a Expr<'t>> {
     match expr {
         Expr::Var(_) | Expr::Const(_) => Vec::new(),
         Expr::Slice(slice) => {

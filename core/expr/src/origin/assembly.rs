@@ -4,6 +4,7 @@ use model::origin::{Composition, Form, Marks, Signs};
 use serde_json::Value;
 
 use super::rearranging;
+use crate::workflow::host_lists;
 
 #[derive(Debug)]
 pub(super) struct Operand<'t> {
@@ -17,6 +18,7 @@ pub(super) fn marks(function: &str, mut operands: Vec<Operand<'_>>, result: &Val
     let located = match result {
         Value::String(text) => compose(function, &operands).and_then(|composed| composed.into_marks(text)),
         Value::Array(items) if function == "+" => concatenate(&operands, items),
+        Value::Array(_) if function == host_lists::FILTER => operands.first().and_then(split_hosts),
         Value::Object(_) if function == "+" => merge(&operands, result),
         Value::Array(_) | Value::Object(_) => rearranging::marks(function, &operands, result),
         _ => None,
@@ -34,6 +36,18 @@ pub(super) fn marks(function: &str, mut operands: Vec<Operand<'_>>, result: &Val
         Some(only) if operands.is_empty() => only.marks.changed(Some(&only.value)),
         last => operands.into_iter().chain(last).map(|operand| operand.marks.computed(Some(&operand.value))).collect(),
     })
+}
+
+/// Returns the marks of each host in a text of which only parts are marked.
+fn split_hosts(list: &Operand<'_>) -> Option<Marks> {
+    let text =
+        list.value.as_str().filter(|text| list.marks.spans(text).iter().any(|span| span.range.len() < text.len()))?;
+    let of_host = |(at, range): (usize, std::ops::Range<usize>)| {
+        let mut host = Composition::default();
+        host.push_part(text, range.clone(), &list.marks);
+        Some(host.into_marks(&text[range])?.under(&at.to_string()))
+    };
+    host_lists::ranges(text).enumerate().map(of_host).collect()
 }
 
 fn compose(function: &str, operands: &[Operand<'_>]) -> Option<Composition> {

@@ -47,6 +47,7 @@ pub(super) fn register(env: &mut Environment<'_>) {
             });
         }
     }
+    env.add_filter(super::host_lists::FILTER, super::host_lists::split);
     env.add_filter("json", json);
     env.add_filter("zip", zip);
     env.add_function("zip", zip);

@@ -4,6 +4,7 @@
 //! serve the inspection of definitions. Nothing here does I/O: the workflow's data come in a [`Scope`].
 
 mod functions;
+pub(crate) mod host_lists;
 mod inspection;
 mod marked;
 mod reads;
@@ -94,7 +95,7 @@ impl Walk<'_> {
         let mut origin = Origin::default();
         let value = match value {
             Value::String(text) if self.scope.is_steps() => {
-                return steps::evaluate(text, self.scope, self.marked.as_ref());
+                return steps::evaluate(text, host_lists::Need::Any, self.scope, self.marked.as_ref());
             }
             Value::String(text) => {
                 let Traced { value: marked, origin } = text::evaluate(text, self.scope, self.marked.as_ref())?;
@@ -174,6 +175,9 @@ pub fn evaluate_list(value: &Value, scope: &Scope<'_>) -> Result<Option<Traced<V
         Value::String(text) if !scope.is_steps() => {
             let Traced { value: marked, origin } = text::evaluate(text, scope, MarkedScope::new(scope, None).as_ref())?;
             (Traced { value: marked.value, origin }, marked.is_list)
+        }
+        Value::String(text) => {
+            (steps::evaluate(text, host_lists::Need::List, scope, MarkedScope::new(scope, None).as_ref())?, true)
         }
         other => (evaluate_traced(other, scope)?, true),
     };

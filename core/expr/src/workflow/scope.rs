@@ -79,6 +79,11 @@ pub trait Tasks: fmt::Debug {
         None
     }
 
+    /// In a list of steps, returns the parameters whose texts are lists of hosts.
+    fn host_lists(&self) -> &[String] {
+        &[]
+    }
+
     /// In a list of steps, returns the value of `steps`: with at least these steps, or with all.
     fn steps(&self, _only: Option<&[String]>) -> Json {
         Json::default()

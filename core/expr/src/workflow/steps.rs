@@ -2,6 +2,7 @@
 
 use model::origin::Origin;
 
+use super::host_lists::{self, Need};
 use super::reads::MarkedScope;
 use super::scope::Scope;
 use super::{Traced, template};
@@ -44,7 +45,14 @@ pub fn names(text: &str) -> Result<Names, String> {
 }
 
 /// Every computed value counts as untrusted, so that nothing evaluates it again.
-pub(super) fn evaluate(text: &str, scope: &Scope<'_>, marked: Option<&MarkedScope<'_>>) -> Result<Traced, EvalError> {
+pub(super) fn evaluate(
+    written: &str,
+    need: Need,
+    scope: &Scope<'_>,
+    marked: Option<&MarkedScope<'_>>,
+) -> Result<Traced, EvalError> {
+    let with_lists = host_lists::rewrite(written, need, scope.tasks.host_lists());
+    let text = with_lists.as_deref().unwrap_or(written);
     if !is_template(text) {
         return Ok(Traced {
             value: text.into(),
@@ -70,7 +78,7 @@ pub(super) fn evaluate(text: &str, scope: &Scope<'_>, marked: Option<&MarkedScop
             other => other.into_text(),
         };
         let message =
-            format!("Can't evaluate \"{}\": {}.{}", text.trim(), reason.trim_end_matches('.'), advice(text, scope));
+            format!("Can't evaluate \"{}\": {}.{}", written.trim(), reason.trim_end_matches('.'), advice(text, scope));
         EvalError { class: "TemplateError", message }
     })
 }
