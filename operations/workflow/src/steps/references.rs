@@ -4,7 +4,7 @@ use expr::workflow::steps::{Names, is_template, names};
 use model::suggest;
 use serde_json::Value;
 
-use super::{Body, Fault, Step, Steps};
+use super::{Body, Fault, MAX_FAULTS, Step, Steps, is_full};
 
 pub(super) fn check(file: &Steps, faults: &mut Vec<Fault>) {
     let mut scope = Scope { file, earlier: Vec::new(), has_item: false, is_cleanup: false };
@@ -64,7 +64,7 @@ impl<'a> Scope<'a> {
 
     fn check_value(&self, value: &Value, path: &str, faults: &mut Vec<Fault>) {
         match value {
-            Value::String(text) if is_template(text) => self.check_template(text, path, faults),
+            Value::String(text) if is_template(text) && !is_full(faults) => self.check_template(text, path, faults),
             Value::Array(items) => {
                 items.iter().enumerate().for_each(|(at, item)| self.check_value(item, &format!("{path}[{at}]"), faults))
             }
@@ -84,7 +84,8 @@ impl<'a> Scope<'a> {
             faults.extend(message.map(|message| Fault::new(path, Some(word), message)))
         };
         unknown_filters.iter().for_each(|name| report(name, Some(format!("There is no filter \"{name}\"."))));
-        variables.iter().for_each(|name| report(name, self.variable_problem(name)));
+        let problems = variables.iter().filter_map(|name| Some((name, self.variable_problem(name)?)));
+        problems.take(MAX_FAULTS + 1).for_each(|(name, problem)| report(name, Some(problem)));
         for read in expr::member_paths(text, "steps").unwrap_or_default() {
             if let [name, rest @ ..] = &read[..] {
                 report(name, self.step_problem(name, rest.first().map(String::as_str)));
