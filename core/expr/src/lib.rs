@@ -26,8 +26,8 @@ mod yaql;
 
 pub use error::RenderError;
 pub use jinja::{
-    Context, TemplateNames, is_template, may_read, may_read_member, member_paths, render, render_lenient,
-    render_nested, render_text, template_names,
+    Access, Context, TemplateNames, access_paths, is_template, may_read, may_read_member, member_paths, render,
+    render_lenient, render_nested, render_text, template_names,
 };
 pub use keys::{
     ConfigLookup, DecryptError, EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, PackKeys, ViewedSecrets,

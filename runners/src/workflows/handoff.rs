@@ -99,6 +99,9 @@ impl Workflows {
         if !run.action.entry_point.is_empty() {
             document = document.with_file(&format!("actions/{}", run.action.entry_point));
         }
+        if run.services.supports(domain::Feature::SPARSE_RESULTS) {
+            document = document.with_sparse_lists();
+        }
         let tasks = document.root().get("tasks").and_then(Value::as_object);
         let has_pool = tasks.is_some_and(|tasks| tasks.values().any(|task| task.get("pool").is_some()));
         domain::executions::pools::require_support(run.services, has_pool)?;

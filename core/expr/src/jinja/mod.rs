@@ -4,6 +4,7 @@
 //! and output of each rendering are limited. An undefined name is an error with Jinja2's message, except in
 //! [`render_lenient`].
 
+mod accesses;
 pub(crate) mod arguments;
 pub(crate) mod compiled;
 mod complexity;
@@ -35,6 +36,7 @@ use crate::keys::{KeySource, PackKeys};
 use engine::{Compiled, LENIENT, Variables};
 use syntax_errors::Source;
 
+pub use accesses::{Access, access_paths};
 pub use engine::is_template;
 pub use inspection::{TemplateNames, template_names};
 pub use nested::render_nested;

@@ -22,4 +22,4 @@ pub use parameters::trace_rendered;
 pub use parsing::Syntax;
 pub use term::Read;
 pub(crate) use term::Template;
-pub(crate) use trace::Inputs;
+pub(crate) use trace::{Inputs, passed_on};

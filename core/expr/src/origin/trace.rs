@@ -23,6 +23,16 @@ pub(crate) trait Inputs {
     fn evaluate_yaql(&self, _expression: &yaql::Expr) -> Option<Value> {
         None
     }
+
+    /// Returns the length of a list whose items have marks under their indexes, if that is known without evaluating it.
+    fn list_length(&self, _read: &Read) -> Option<usize> {
+        None
+    }
+}
+
+/// Returns the marks that a value has once a template has passed it on.
+pub(crate) fn passed_on(marks: Marks) -> Marks {
+    marks.with_forms(|form| if form == Form::Set { Form::Passed } else { form })
 }
 
 impl Template {
@@ -95,11 +105,10 @@ impl<'a> Tracer<'a> {
     }
 
     fn marks_of(&self, read: &Read) -> Marks {
-        let marks = match self.locals.marks.get(&read.name) {
+        passed_on(match self.locals.marks.get(&read.name) {
             Some(local) => local.clone().at(&read.path),
             None => self.inputs.marks(read),
-        };
-        marks.with_forms(|form| if form == Form::Set { Form::Passed } else { form })
+        })
     }
 
     /// Returns the marks of a term that has this value.
@@ -162,8 +171,18 @@ impl<'a> Tracer<'a> {
             _ => Some(others.iter().map(|other| self.bound(other)).collect::<Marks>()),
         }?;
         let items = list.value.as_array().filter(|items| items.len() == results.len())?;
-        let of_item = |(at, item): (usize, _)| {
-            let own = list.marks.member(&at.to_string()).computed(Some(item));
+        // `map(attribute='name')` has no text of the other members.
+        let attribute = match others {
+            [only] if only.label.as_deref() == Some("attribute") => only.as_text(),
+            _ => None,
+        };
+        let of_item = |(at, item): (usize, &Value)| {
+            let own = list.marks.member(&at.to_string());
+            let own = match attribute.filter(|name| !name.contains('.')).and_then(|name| Some((name, item.get(name)?)))
+            {
+                Some((name, member)) => own.member(name).computed(Some(member)),
+                None => own.computed(Some(item)),
+            };
             Marks::from_iter([own, added.clone()]).under(&at.to_string())
         };
         Some(items.iter().enumerate().map(of_item).collect::<Marks>().bounded(None))
@@ -173,13 +192,18 @@ impl<'a> Tracer<'a> {
         if let (Some(read), Some(name)) = (of.as_read(), key.as_str().filter(|name| !name.is_empty())) {
             return Some(self.marks_of(read).member(name));
         }
+        let position = |length: usize| {
+            let index = key.as_i64()?;
+            Some(if index < 0 { index + i64::try_from(length).ok()? } else { index }.to_string())
+        };
+        if let Some(read) = of.as_read().filter(|read| !self.locals.marks.contains_key(&read.name))
+            && let Some(index) = self.inputs.list_length(read).and_then(position)
+        {
+            return Some(self.marks_of(&Read { name: read.name.clone(), path: [&read.path[..], &[index]].concat() }));
+        }
         let of = self.operand(of)?;
         match (&of.value, key) {
-            (Value::Array(items), Value::Number(index)) => {
-                let index = index.as_i64()?;
-                let index = if index < 0 { index + i64::try_from(items.len()).ok()? } else { index };
-                Some(of.marks.member(&index.to_string()))
-            }
+            (Value::Array(items), Value::Number(_)) => Some(of.marks.member(&position(items.len())?)),
             (Value::Array(_) | Value::Object(_), Value::String(name)) => Some(of.marks.member(name)),
             _ => None,
         }

@@ -5,16 +5,21 @@
 
 use std::collections::BTreeSet;
 
-use model::Object;
 use model::execution::UntrustedData;
 use model::origin::{Chooser, DATASTORE, Form, Marks, Signs, WorkflowMarks};
+use model::{Json, Object};
 use serde_json::Value;
 
 use super::scope::Scope;
 use super::template;
-use crate::origin::{Inputs, Read};
+use crate::origin::{Inputs, Read, passed_on};
 use crate::variables::Data;
 use crate::yaql;
+
+/// The field of a step that has an entry for each item.
+const RESULTS: &str = "results";
+/// Maximum number of such entries that have marks of their own. In a longer list, the marks of items cover all of it.
+const MAX_MARKED_ENTRIES: usize = 128;
 
 /// Returns `false` if a read certainly gets no untrusted data.
 pub(super) fn is_untrusted(data: &UntrustedData, read: &Read, scope: &Scope<'_>) -> bool {
@@ -34,6 +39,14 @@ pub(super) fn is_untrusted(data: &UntrustedData, read: &Read, scope: &Scope<'_>)
         // Errors quote results, and the expressions that have failed.
         "outcome" => scope.tasks.has_cleanup(),
         name => scope.find_mistral_function(name).is_some(),
+    }
+}
+
+impl Scope<'_> {
+    /// Returns the marks of the part of `steps` at a path, for a list of steps that gets it unchanged.
+    pub fn marks_of_steps(&self, path: &[String]) -> Marks {
+        let read = Read { name: "steps".to_owned(), path: path.to_vec() };
+        MarkedScope::new(self, None).map(|marked| passed_on(marked.marks(&read))).unwrap_or_default()
     }
 }
 
@@ -89,7 +102,8 @@ impl<'a> MarkedScope<'a> {
         let own = match read.name.as_str() {
             "item" if self.scope.item.is_some() => return self.own_item().at(&read.path),
             "steps" => {
-                by_name(&read.path, self.all().results.keys().chain(self.all().items.keys()), |name| self.step(name))
+                let names = self.all().results.keys().chain(self.all().items.keys());
+                by_name(&read.path, names, |name| self.step(name, read.path.get(1..).unwrap_or_default()))
             }
             "outcome" => self.outcome(&read.path),
             Read::ANYTHING => self.all().of_anything(),
@@ -120,12 +134,42 @@ impl<'a> MarkedScope<'a> {
         marks
     }
 
-    /// Returns the marks of `steps.NAME`.
-    fn step(&self, name: &str) -> Marks {
+    /// Returns the marks of `steps.NAME`, for a read of the part at `path`.
+    fn step(&self, name: &str, path: &[String]) -> Marks {
         let result = self.result(name);
-        let outputs = ["stdout", "stderr", "files", "results"].map(|key| result.processed().under(key));
+        let outputs = ["stdout", "stderr", "files"].map(|key| result.processed().under(key));
         let items = ["succeeded", "failed"].map(|key| self.any_item(name).under(key));
-        outputs.into_iter().chain(items).chain([result.under("result")]).collect()
+        let results = match path {
+            [field, ..] if field != RESULTS => Marks::default(),
+            [_, index, ..] => self.result_entry(name).under(index),
+            _ => self.results(name),
+        };
+        outputs.into_iter().chain(items).chain([result.under("result"), results.under(RESULTS)]).collect()
+    }
+
+    /// Returns the marks of `steps.NAME.results[INDEX]`.
+    fn result_entry(&self, name: &str) -> Marks {
+        let output = self.result(name).processed();
+        let outputs = ["stdout", "stderr", "return_code", "files", "result"].map(|key| output.clone().under(key));
+        outputs.into_iter().chain([self.any_item(name).under("item")]).collect()
+    }
+
+    /// Returns the marks of `steps.NAME.results`.
+    fn results(&self, name: &str) -> Marks {
+        let item = self.any_item(name);
+        let count = if item.is_empty() { Some(0) } else { self.result_count(name) };
+        let items = match count.filter(|count| *count <= MAX_MARKED_ENTRIES) {
+            Some(count) => (0..count).map(|index| item.clone().under("item").under(&index.to_string())).collect(),
+            None => item,
+        };
+        Marks::from_iter([items, self.result(name).processed()])
+    }
+
+    fn result_count(&self, name: &str) -> Option<usize> {
+        match self.scope.steps(Some(&[name.to_owned()])).get(name)?.get(RESULTS)? {
+            Json::List(entries) => Some(entries.len()),
+            other => other.into_items().map(|entries| entries.len()),
+        }
     }
 
     fn outcome(&self, path: &[String]) -> Marks {
@@ -157,6 +201,15 @@ impl Inputs for MarkedScope<'_> {
 
     fn evaluate_jinja(&self, expression: &str, locals: &Object) -> Option<Value> {
         template::inline_with(expression, self.scope, locals).ok()?.value.charged_value().ok()
+    }
+
+    fn list_length(&self, read: &Read) -> Option<usize> {
+        match &read.path[..] {
+            [name, field] if self.scope.is_steps() && read.name == "steps" && field == RESULTS => {
+                self.result_count(name)
+            }
+            _ => None,
+        }
     }
 
     fn evaluate_yaql(&self, expression: &yaql::Expr) -> Option<Value> {

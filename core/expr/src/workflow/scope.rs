@@ -132,6 +132,17 @@ impl<'a> Scope<'a> {
         self.ctx.iter().filter(|(name, _)| !name.starts_with("__"))
     }
 
+    /// The variable of a context that has the value of `steps`, so that a loop builds it once for all of its items.
+    pub const RECORDS: &'static str = "__steps";
+
+    /// Returns the value of `steps`: with at least these steps, or with all.
+    pub fn steps(&self, only: Option<&[String]>) -> Json {
+        match self.ctx.get(Self::RECORDS) {
+            Some(Data::Unparsed(records)) => records.clone(),
+            _ => self.tasks.steps(only),
+        }
+    }
+
     pub(crate) fn is_steps(&self) -> bool {
         self.tasks.dialect() == Dialect::Steps
     }

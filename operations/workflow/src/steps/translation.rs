@@ -20,6 +20,9 @@ pub struct StepsOrigin {
     pub file: Option<String>,
     /// Set for a nested list. Its inputs are the `parameters`, `item`, `steps` and `outcome` that it reads from outside.
     pub is_nested: bool,
+    /// Set if a nested list may get single entries of an earlier step's `results`, which release 0.5.0 can't read.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_sparse_lists: bool,
 }
 
 impl StepsOrigin {
@@ -107,7 +110,7 @@ impl Translator<'_> {
             Body::Run { fields, .. } => (SCRIPT_ACTION, fields.clone().into(), script_action(step)),
             Body::Action { reference, input, .. } => (reference.as_str(), input.clone(), None),
             Body::Steps(nested) => {
-                let origin = StepsOrigin { file: None, is_nested: true };
+                let origin = StepsOrigin { is_nested: true, ..StepsOrigin::default() };
                 let definition = json!({StepsOrigin::FIELD: origin, "tasks": self.tasks(nested, step.timeout)});
                 (
                     NESTED_ACTION,
@@ -136,7 +139,8 @@ impl Translator<'_> {
         task
     }
 
-    /// Returns the input of a nested list: templates for what its steps read from outside.
+    /// Returns the input of a nested list: templates for what its steps read from outside. Of the steps among these, the
+    /// conductor passes only the parts that are read.
     fn outer_values(&self, around: &Step) -> Value {
         let mut input = if around.for_each.is_some() { json!({"item": "{{ item }}"}) } else { json!({}) };
         let outer = || {

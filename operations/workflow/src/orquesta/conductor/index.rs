@@ -8,6 +8,7 @@ use model::Timestamp;
 
 use super::super::machines::task::OtherItems;
 use super::base::{ConductError, Result};
+use super::outer_values::OuterValues;
 use super::schedule::ActionRequest;
 use crate::orquesta::spec::quantities::Batches;
 use crate::orquesta::{Context, ErrorEntry, Graph, Items, NodeId, State, Status, StatusCounts, TaskState};
@@ -20,6 +21,8 @@ pub(super) struct RenderedItems {
     pub ctx: Arc<Context>,
     pub delay: Option<i64>,
     pub actions: Vec<ActionRequest>,
+    /// Set for a nested list, whose items get these when they start.
+    pub outer_values: Option<OuterValues>,
     pub concurrency: Option<i64>,
     pub batches: Option<Batches>,
     pub max_failures: Option<usize>,

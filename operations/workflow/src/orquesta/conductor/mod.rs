@@ -13,6 +13,7 @@ mod events;
 mod index;
 mod item_marks;
 mod outcome;
+mod outer_values;
 mod rerun;
 mod retries;
 mod schedule;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use budget::Budget;
 use expr::workflow::{
     CurrentTask, EvalError, Scope, TaskInput, TemplateFragment, evaluate, evaluate_input, evaluate_list,
 };
@@ -108,7 +109,12 @@ impl Conductor {
                 concurrency: None,
             }));
         }
-        let Some(request) = self.render(number, env)? else { return Ok(None) };
+        let Some(mut request) = self.render(number, env)? else { return Ok(None) };
+        if let Some(outer) = self.index.rendered.get(&number).and_then(|rendered| rendered.outer_values.as_ref()) {
+            let scope = self.scope(&request.ctx, None, env);
+            // The inputs leave with their launches, so they are no part of the workflow's memory.
+            Budget::transient(|| request.actions.iter_mut().try_for_each(|action| outer.add_to(action, &scope)))?;
+        }
         self.prepare_task_deadline(&request, env)?;
         Ok(Some(request))
     }
@@ -129,18 +135,17 @@ impl Conductor {
         let scope = self.scope(&ctx, Some(CurrentTask { id: &staged.id, route: staged.route, result: None }), env);
         let delay = delay_of(task, staged, &scope)?;
         let action = action_of(task, &scope)?;
-        let TaskInput { value: input, origins, fragments } = evaluate_input(&task.input, &scope, None)?;
+        let outer_values = self.outer_values(task);
+        let written = outer_values.as_ref().map_or(&task.input, |outer| &outer.own_input);
+        let TaskInput { value: input, origins, fragments } = evaluate_input(written, &scope, None)?;
+        let mut action = ActionRequest { action, input, origins, fragments, item: None, pool: pool_of(task, &scope)? };
+        if let Some(outer) = &outer_values {
+            outer.add_to(&mut action, &scope)?;
+        }
         Ok(Some(TaskRequest {
             id: staged.id.clone(),
             route: staged.route,
-            actions: vec![ActionRequest {
-                action,
-                input,
-                origins,
-                fragments,
-                item: None,
-                pool: pool_of(task, &scope)?,
-            }],
+            actions: vec![action],
             delay,
             items_count: None,
             concurrency: None,
@@ -215,7 +220,9 @@ impl Conductor {
             .unwrap_or_else(|| with.expression.as_str().into());
         let list = evaluate_list(&written, &scope)?
             .ok_or_else(|| type_error(format!("The value of \"{}\" is not type of list.", with.expression)))?;
-        if let Some(hosts) = self.select_hosts(number, &list.value, &scope, env)? {
+        let selectors = self.selectors(number, &list.value, &scope)?;
+        if let Some(selectors) = selectors.as_ref().filter(|_| staged.item_values.is_none()) {
+            let hosts = self.select_hosts(selectors, env)?;
             self.state.staged.entry(number).and_modify(|staged| staged.item_values = Some(hosts));
             self.index.unstored.staged.insert(number);
         }
@@ -227,7 +234,11 @@ impl Conductor {
         let graph = &self.program.graph;
         let may_keep_items =
             with.retries_only_failed && graph.node_of(&id).is_some_and(|node| graph.get(node).retry.is_some());
-        if (may_keep_items || self.is_cleanup_pending())
+        let keeps_items = may_keep_items || self.is_cleanup_pending() || selectors.is_some();
+        if task.step.is_some() && !keeps_items {
+            self.record_items(number, &list.value);
+        }
+        if keeps_items
             && let Some(staged) = self.state.staged.get_mut(&number).filter(|staged| staged.item_values.is_none())
         {
             staged.item_values = Some(list.value.as_slice().into());
@@ -235,6 +246,7 @@ impl Conductor {
         }
         // The items that run must be those that `outcome()` names or a retry keeps, even if the list has changed since.
         let values = self.state.staged[&number].item_values.as_deref().unwrap_or(&list.value);
+        let with_records = self.with_records(&ctx, task);
         let scope = self.scope(&ctx, current, env);
         let concurrency = concurrency_of(with, &scope)?;
         let batches = quantity("batch", with.batch.as_ref(), &scope, Batches::read)?;
@@ -245,12 +257,14 @@ impl Conductor {
         let max_failures = max_failures.map(|count| count.of(values.len())).or(batches.is_some().then_some(0));
         let mut actions = Vec::with_capacity(values.len());
         let names = if task.step.is_some() { &[] } else { with.names.as_slice() };
+        let outer_values = self.outer_values(task);
+        let written = outer_values.as_ref().map_or(&task.input, |outer| &outer.own_input);
         for (number, element) in (0_u32..).zip(values) {
             let item = item_of(names, element);
-            let scope = Scope { item: Some(&item), ..scope };
+            let scope = Scope { ctx: &*with_records, item: Some(&item), ..scope };
             let action = action_of(task, &scope)?;
             let marks = item_marks.of_item(number as usize, element, names);
-            let TaskInput { value: input, origins, fragments } = evaluate_input(&task.input, &scope, Some(&marks))?;
+            let TaskInput { value: input, origins, fragments } = evaluate_input(written, &scope, Some(&marks))?;
             actions.push(ActionRequest {
                 action,
                 input,
@@ -260,7 +274,9 @@ impl Conductor {
                 pool: pool_of(task, &scope)?,
             });
         }
-        Ok(RenderedItems { ctx: ctx.clone(), delay, actions, concurrency, batches, max_failures })
+        let ctx = if outer_values.is_some() { with_records } else { ctx.clone() };
+        budget::charge(ctx.get(Scope::RECORDS).map_or(0, Json::footprint))?;
+        Ok(RenderedItems { ctx, delay, actions, outer_values, concurrency, batches, max_failures })
     }
 }
 

@@ -3,14 +3,16 @@
 use std::sync::Arc;
 
 use expr::KeyLookup;
-use expr::workflow::{EvalError, Scope, evaluate};
+use expr::workflow::steps::is_template;
+use expr::workflow::{EvalError, Scope, each_text, evaluate};
 use model::host::selector::has_selector;
 use model::{Json, JsonMap};
 use serde_json::{Value, json};
 
 use super::base::{Conductor, Env};
 use super::outcome::Outcome;
-use crate::orquesta::{ErrorEntry, Status, TaskState};
+use super::outer_values::{self, OuterValues};
+use crate::orquesta::{Context, ErrorEntry, Items, Status, Task, TaskState};
 use crate::steps::{StepAction, StepRequest, StepTask};
 
 /// The variable of the context that has all inputs, whose names could collide with its others.
@@ -56,29 +58,66 @@ impl Conductor {
         Ok(!runs)
     }
 
-    /// Returns an item for each host if a step's `for_each` has selectors, unless it has its items already. In a list,
-    /// `group:wheel` is an ordinary text for a step without a host.
-    pub(super) fn select_hosts(
+    /// Returns a step's `for_each` if it has selectors. In a list, `group:wheel` is an ordinary text for a step without a
+    /// host.
+    pub(super) fn selectors(
         &self,
         number: u64,
         items: &[Value],
         scope: &Scope<'_>,
-        env: Env<'_>,
-    ) -> Result<Option<Arc<[Value]>>, EvalError> {
-        let staged = &self.state.staged[&number];
-        let Some(step) = self.step(&staged.id).filter(|_| staged.item_values.is_none()) else { return Ok(None) };
+    ) -> Result<Option<String>, EvalError> {
+        let Some(step) = self.step(&self.state.staged[&number].id) else { return Ok(None) };
         let texts: Option<Vec<&str>> = items.iter().map(Value::as_str).collect();
         let list = texts.map(|texts| texts.join(",")).filter(|list| has_selector(list));
         let Some((list, written)) = list.zip(step.for_each.as_ref()) else { return Ok(None) };
-        if !step.has_item_as_host && !evaluate(written, scope)?.is_string() {
-            return Ok(None);
-        }
-        let message = match env.keys.select_hosts(&list, self.section().is_some()) {
-            KeyLookup::Value { value, .. } => return Ok(Some(value.split(',').map(Value::from).collect())),
+        Ok((step.has_item_as_host || evaluate(written, scope)?.is_string()).then_some(list))
+    }
+
+    /// Returns an item for each host.
+    pub(super) fn select_hosts(&self, selectors: &str, env: Env<'_>) -> Result<Arc<[Value]>, EvalError> {
+        let message = match env.keys.select_hosts(selectors, self.section().is_some()) {
+            KeyLookup::Value { value, .. } => return Ok(value.split(',').map(Value::from).collect()),
             KeyLookup::Refused(reason) => reason,
             KeyLookup::Absent | KeyLookup::Unknown => "The hosts can't be selected.".to_owned(),
         };
         Err(EvalError { class: "ValueError", message })
+    }
+
+    /// Stores a step's items for its `results`. The list may depend on the datastore, so only the items that have started
+    /// keep their elements.
+    pub(super) fn record_items(&mut self, number: u64, list: &[Value]) {
+        let Some(staged) = self.state.staged.get_mut(&number) else { return };
+        let statuses = staged.items.as_ref().map_or(&[][..], Items::statuses);
+        let started = |index: usize| {
+            let has_started = statuses.get(index).is_some_and(|status| *status != Status::Unset);
+            staged.item_values.as_ref()?.get(index).filter(|_| has_started)
+        };
+        let values: Arc<[Value]> =
+            (0..).map_while(|index| started(index).or_else(|| list.get(index))).cloned().collect();
+        if staged.item_values.as_ref() != Some(&values) {
+            staged.item_values = Some(values);
+            self.index.unstored.staged.insert(number);
+        }
+    }
+
+    /// Returns the context for the inputs of a task's items. For a step, it has the records of the steps that these read.
+    pub(super) fn with_records(&self, ctx: &Arc<Context>, task: &Task) -> Arc<Context> {
+        if task.step.is_none() {
+            return ctx.clone();
+        }
+        let mut paths = Vec::new();
+        each_text(&task.input, &mut |text| {
+            paths.extend(is_template(text).then(|| expr::member_paths(text, "steps")).flatten().into_iter().flatten());
+        });
+        let only: Option<Vec<String>> = paths.into_iter().map(|path| path.into_iter().next()).collect();
+        let records = self.step_records(only.as_deref()).into_fields().unwrap_or_default();
+        let mut ctx = Context::clone(ctx);
+        ctx.insert(Scope::RECORDS.to_owned(), Json::Object(records.into()));
+        Arc::new(ctx)
+    }
+
+    pub(super) fn outer_values(&self, task: &Task) -> Option<OuterValues> {
+        OuterValues::of(task, self.program.definition.steps.as_ref()?.has_sparse_lists)
     }
 
     /// Puts the file and line of its step before an error.
@@ -107,10 +146,11 @@ impl Conductor {
     }
 
     pub(super) fn step_records(&self, only: Option<&[String]>) -> Json {
-        let mut records = self.outer("steps").and_then(Json::into_fields).unwrap_or_default();
-        for (name, task) in
-            self.program.definition.tasks.iter().filter(|(name, _)| only.is_none_or(|only| only.contains(name)))
-        {
+        let is_read = |name: &String| only.is_none_or(|only| only.contains(name));
+        let outer = self.outer("steps").and_then(Json::into_fields).unwrap_or_default().into_iter();
+        let outer = outer.filter(|(name, _)| is_read(name));
+        let mut records: JsonMap = outer.map(|(name, record)| (name, outer_values::restore(record))).collect();
+        for (name, task) in self.program.definition.tasks.iter().filter(|(name, _)| is_read(name)) {
             records.extend(task.step.as_ref().map(|step| (name.clone(), self.step_record(name, step))));
         }
         records.into()
@@ -124,8 +164,17 @@ impl Conductor {
             Some(instance) if instance.is_skipped => json!({"status": "skipped"}).into(),
             Some(instance) if step.for_each.is_some() => {
                 let items = instance.items.iter().flatten().zip(result().into_items().unwrap_or_default());
+                let entry = |(index, (status, result)): (usize, (&Status, Json))| {
+                    let mut entry = fields(step, *status, result);
+                    // Release 0.5.0 didn't store the items of every step.
+                    if let Some(item) = instance.item_values.as_ref().and_then(|items| items.get(index)) {
+                        entry.insert("item", item);
+                    }
+                    entry
+                };
                 let mut record = Json::from(json!({"status": status_name(instance.status)}));
-                record.insert("results", items.map(|(status, result)| fields(step, *status, result)).collect::<Json>());
+                // A template converts only the entries that it reads.
+                record.insert("results", Json::List(items.enumerate().map(entry).collect()));
                 record
             }
             Some(instance) => fields(step, instance.status, result()),

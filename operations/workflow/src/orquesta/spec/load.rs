@@ -81,12 +81,22 @@ impl Document {
     /// Records the path in its pack of a definition that was translated from steps.
     #[must_use]
     pub fn with_file(self, file: &str) -> Self {
+        self.with_origin("file", file.into())
+    }
+
+    /// Sets [`StepsOrigin::has_sparse_lists`] in a definition that was translated from steps.
+    #[must_use]
+    pub fn with_sparse_lists(self) -> Self {
+        self.with_origin("has_sparse_lists", true.into())
+    }
+
+    fn with_origin(self, field: &str, value: Value) -> Self {
         if !self.root.contains_key(StepsOrigin::FIELD) {
             return self;
         }
         let mut root = Arc::unwrap_or_clone(self.root);
         if let Some(Value::Object(origin)) = root.get_mut(StepsOrigin::FIELD) {
-            origin.insert("file".to_owned(), file.into());
+            origin.insert(field.to_owned(), value);
         }
         Self::from_expanded(root)
     }
