@@ -9,4 +9,5 @@ mod jinja2;
 mod limits;
 mod placeholders;
 mod rule_index;
+mod steps;
 mod unparsed;

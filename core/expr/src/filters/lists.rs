@@ -14,17 +14,9 @@ use crate::jinja::values::{Group, charge_expansion, defined, input, text, type_n
 const MAX_SUM_COPIES: usize = 2 << 30;
 
 pub(super) fn register(env: &mut Environment<'_>) {
-    env.add_filter("sort", |state: &State<'_, '_>, value: Value, args: Args| {
-        filters::sort(state, comparable(value)?, options(["reverse", "case_sensitive", "attribute"], args)?)
-    });
+    register_ordering(env, |_, _| Ok(()));
     env.add_filter("unique", |state: &State<'_, '_>, value: Value, args: Args| {
         filters::unique(state, comparable(value)?, options(["case_sensitive", "attribute"], args)?)
-    });
-    env.add_filter("min", |state: &State<'_, '_>, value: Value, args: Args| {
-        filters::min(state, comparable(value)?, options(["case_sensitive", "attribute"], args)?)
-    });
-    env.add_filter("max", |state: &State<'_, '_>, value: Value, args: Args| {
-        filters::max(state, comparable(value)?, options(["case_sensitive", "attribute"], args)?)
     });
     env.add_filter("sum", sum);
     env.add_filter("batch", |state: &State<'_, '_>, value: Value, args: Args| {
@@ -47,6 +39,34 @@ pub(super) fn register(env: &mut Environment<'_>) {
     });
     // Python's `len` and `[]` work on texts, mappings and parts of lists too.
     env.add_test("sequence", |value: &Value| value.len().is_some());
+}
+
+/// Checks a list that is about to be ordered by its items, or by this attribute of them.
+type OrderCheck = fn(&Value, Option<&str>) -> Result<(), Error>;
+
+/// Registers the filters that order items, each of which runs `check` first.
+pub(crate) fn register_ordering(env: &mut Environment<'_>, check: OrderCheck) {
+    env.add_filter("sort", move |state: &State<'_, '_>, value: Value, args: Args| {
+        let options = options(["reverse", "case_sensitive", "attribute"], args)?;
+        filters::sort(state, orderable(value, &options, check)?, options)
+    });
+    env.add_filter("min", move |state: &State<'_, '_>, value: Value, args: Args| {
+        let options = options(["case_sensitive", "attribute"], args)?;
+        filters::min(state, orderable(value, &options, check)?, options)
+    });
+    env.add_filter("max", move |state: &State<'_, '_>, value: Value, args: Args| {
+        let options = options(["case_sensitive", "attribute"], args)?;
+        filters::max(state, orderable(value, &options, check)?, options)
+    });
+    env.add_filter("dictsort", move |state: &State<'_, '_>, value: &Value, args: Args| {
+        dictsort(state, value, args, check)
+    });
+}
+
+fn orderable(list: Value, options: &Kwargs, check: OrderCheck) -> Result<Value, Error> {
+    let list = comparable(list)?;
+    check(&list, options.peek("attribute")?)?;
+    Ok(list)
 }
 
 /// Returns a list whose items are about to be compared. MiniJinja counts a comparison as one step whatever its operands,
@@ -77,7 +97,7 @@ fn divisible(value: &Value, number: &Value) -> Result<bool, Error> {
 }
 
 /// Returns the sorted pairs of a mapping. MiniJinja's `sort` consumes fuel for its work.
-pub(super) fn dictsort(state: &mut State<'_, '_>, value: &Value, args: Args) -> Result<Value, Error> {
+fn dictsort(state: &State<'_, '_>, value: &Value, args: Args, check: OrderCheck) -> Result<Value, Error> {
     let [case_sensitive, by, reverse] = bind(["case_sensitive", "by", "reverse"], args.0)?;
     let attribute = match by.as_ref().map_or("key", |by| by.as_str().unwrap_or_default()) {
         "key" => "0",
@@ -85,12 +105,12 @@ pub(super) fn dictsort(state: &mut State<'_, '_>, value: &Value, args: Args) -> 
         _ => return Err(failed("You can only sort by either \"key\" or \"value\"")),
     };
     let pairs = filters::items(defined(value)?)?;
-    let options = [
+    let options = Kwargs::from_iter([
         ("attribute", Value::from(attribute)),
         ("case_sensitive", Value::from(flag(case_sensitive.as_ref()))),
         ("reverse", Value::from(flag(reverse.as_ref()))),
-    ];
-    filters::sort(state, comparable(pairs)?, Kwargs::from_iter(options))
+    ]);
+    filters::sort(state, orderable(pairs, &options, check)?, options)
 }
 
 pub(super) fn groupby(state: &mut State<'_, '_>, value: &Value, args: Args) -> Result<Value, Error> {

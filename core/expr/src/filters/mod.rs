@@ -17,6 +17,7 @@ mod versions;
 use minijinja::Environment;
 
 pub(crate) use data::to_complex;
+pub(crate) use lists::register_ordering;
 pub(crate) use methods::call_method;
 pub(crate) use text::MAGIC_NONE;
 
@@ -36,7 +37,7 @@ pub(crate) fn register(env: &mut Environment<'_>) {
         formatting: percent_format format attr xmlattr;
         layout: center indent truncate wordwrap;
         links: urlize;
-        lists: dictsort groupby map join;
+        lists: groupby map join;
         pprint: pprint;
         regexes: regex_match regex_search regex_replace regex_substring;
         selection: selectattr rejectattr;

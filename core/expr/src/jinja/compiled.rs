@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use budget::Budget;
+use minijinja::machinery::ast::Stmt;
 use minijinja::machinery::parse;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::{Environment, Expression, Value as Jinja};
@@ -28,6 +29,10 @@ const LONG_TEMPLATE_BYTES: usize = 4_096;
 
 const TEMPLATE: &str = "template";
 
+/// Rewrites a template for a dialect, given its text, its tree and the names that it takes from its context. Returns `None`
+/// if it stays as it is. The limits on size and depth apply to the text before that.
+type Adaptation = fn(&str, &Stmt<'_>, &[String]) -> Option<String>;
+
 #[derive(Debug)]
 enum Code {
     Expression(Expression<'static, 'static>),
@@ -38,6 +43,7 @@ enum Code {
 #[derive(Debug)]
 pub(crate) struct Compiled {
     env: &'static Environment<'static>,
+    adapt: Adaptation,
     code: Code,
     /// The source as a template.
     pub(crate) written: Box<str>,
@@ -65,6 +71,14 @@ pub(crate) fn check_size(text: &str) -> Result<(), RawEvalError> {
 
 impl Compiled {
     pub(crate) fn new(env: &'static Environment<'static>, source: Source<'_>) -> Result<Self, RawEvalError> {
+        Self::adapted(env, source, |_, _, _| None)
+    }
+
+    pub(crate) fn adapted(
+        env: &'static Environment<'static>,
+        source: Source<'_>,
+        adapt: Adaptation,
+    ) -> Result<Self, RawEvalError> {
         let text = match source {
             Source::Template(text) => Cow::Borrowed(text),
             Source::Expression(text) => Cow::Owned(format!("{{{{ {text} }}}}")),
@@ -90,14 +104,17 @@ impl Compiled {
                 own.add_template_owned(TEMPLATE, text.to_owned()).map(|()| Code::Template(own))
             }
         };
-        let guarded = guards::rewrite(&text);
-        let guarded_text = guarded.as_deref().unwrap_or(&text);
+        let adapted = adapt(&text, &parsed, &names);
+        let adapted_text = adapted.as_deref().unwrap_or(&text);
+        let guarded = guards::rewrite(adapted_text);
+        let guarded_text = guarded.as_deref().unwrap_or(adapted_text);
         let rewritten =
             matches!(source, Source::Template(_)).then(|| mutable::rewrite(guarded_text, changes)).flatten();
         // If the text for modifiable values doesn't compile, the one without them is used.
         let code = rewritten.and_then(|text| compile(&text).ok()).map_or_else(|| compile(guarded_text), Ok);
         Ok(Self {
             env,
+            adapt,
             code: code.map_err(|error| syntax_error(&error, source))?,
             written,
             names,
@@ -141,7 +158,9 @@ impl Compiled {
             Code::Expression(_) => Source::Expression(&text[2..text.len() - 2]),
             Code::Template(_) => Source::Template(&text),
         };
-        match Self::new(self.env, source).and_then(|checked| checked.evaluate_until_settled(variable, answer)) {
+        match Self::adapted(self.env, source, self.adapt)
+            .and_then(|checked| checked.evaluate_until_settled(variable, answer))
+        {
             Err(error) if placeholder::is_rejection(&error) || error.is_limit() => Err(error),
             _ => Ok(()),
         }

@@ -13,6 +13,7 @@ use minijinja::{Environment, Error, State, Value, filters};
 use super::arguments::Args;
 use super::limits::{LARGE_BYTES, check_time};
 use super::operands::{self, Check};
+pub(crate) use super::operands::{Comparison, find_applications, find_inspections};
 use super::tokens::{Token, replace_parts, tokens};
 use crate::error::RawEvalError;
 
@@ -28,18 +29,7 @@ pub(super) fn register(env: &mut Environment<'_>) {
     let (printable, searched) = (filter_name(Check::Printable), filter_name(Check::Searched));
     env.add_filter(printable, |list: Value| check_printable(&list.get_item_by_index(0)?).map(|_| list));
     env.add_filter(searched, |list: Value| check_searched(&list.get_item_by_index(0)?).map(|()| list));
-    type Comparison = fn(&Value, &Value) -> bool;
-    let comparisons: [(&[&'static str], Comparison); 4] = [
-        (&["lt", "lessthan", "<"], minijinja::tests::is_lt),
-        (&["le", "<="], minijinja::tests::is_le),
-        (&["gt", "greaterthan", ">"], minijinja::tests::is_gt),
-        (&["ge", ">="], minijinja::tests::is_ge),
-    ];
-    for (names, holds) in comparisons {
-        for name in names {
-            env.add_test(*name, move |a: &Value, b: &Value| check_compared(a, b).map(|()| holds(a, b)));
-        }
-    }
+    register_comparisons(env, check_compared);
     let printing = [
         ("capitalize", Value::from_function(filters::capitalize)),
         ("lower", Value::from_function(filters::lower)),
@@ -54,6 +44,22 @@ pub(super) fn register(env: &mut Environment<'_>) {
             args.first().map(check_printable).transpose()?;
             filter.call(state, &args)
         });
+    }
+}
+
+/// Registers the tests that order two values, each of which runs `check` first.
+pub(crate) fn register_comparisons(env: &mut Environment<'_>, check: fn(&Value, &Value) -> Result<(), Error>) {
+    type Comparison = fn(&Value, &Value) -> bool;
+    let comparisons: [(&[&'static str], Comparison); 4] = [
+        (&["lt", "lessthan", "<"], minijinja::tests::is_lt),
+        (&["le", "<="], minijinja::tests::is_le),
+        (&["gt", "greaterthan", ">"], minijinja::tests::is_gt),
+        (&["ge", ">="], minijinja::tests::is_ge),
+    ];
+    for (names, holds) in comparisons {
+        for name in names {
+            env.add_test(*name, move |a: &Value, b: &Value| check(a, b).map(|()| holds(a, b)));
+        }
     }
 }
 

@@ -23,15 +23,20 @@ pub(super) fn find(tokens: &[Token<'_>]) -> Vec<(Range<usize>, Check)> {
 
 /// The tokens of the operands of a comparison or of `in`.
 #[derive(Debug)]
-pub(super) struct Comparison {
+pub(crate) struct Comparison {
     pub left: Range<usize>,
     pub right: Range<usize>,
 }
 
 /// Returns all comparisons, and the positions of the brackets that open subscripts.
-pub(super) fn find_inspections(tokens: &[Token<'_>]) -> (Vec<Comparison>, Vec<usize>) {
+pub(crate) fn find_inspections(tokens: &[Token<'_>]) -> (Vec<Comparison>, Vec<usize>) {
     let finder = read_all(tokens);
     (finder.comparisons, finder.subscripts)
+}
+
+/// Returns the tokens of the value that each filter or test is applied to.
+pub(crate) fn find_applications(tokens: &[Token<'_>]) -> Vec<Range<usize>> {
+    read_all(tokens).applications
 }
 
 fn read_all<'a, 't>(tokens: &'a [Token<'t>]) -> OperandFinder<'a, 't> {
@@ -43,6 +48,7 @@ fn read_all<'a, 't>(tokens: &'a [Token<'t>]) -> OperandFinder<'a, 't> {
         found: Vec::new(),
         comparisons: Vec::new(),
         subscripts: Vec::new(),
+        applications: Vec::new(),
     };
     (0..tokens.len()).for_each(|at| finder.read(at));
     finder
@@ -90,6 +96,8 @@ struct Level {
     literal: Option<usize>,
     /// Set if it is a list or tuple, or contains one.
     has_sequence: bool,
+    /// Start of the current name, literal or group, which members, calls, filters and tests may follow.
+    value: usize,
     /// Start of the current term: the tokens since the last operator that binds no tighter than `~`.
     term: usize,
     follows_tilde: bool,
@@ -113,6 +121,7 @@ struct OperandFinder<'a, 't> {
     found: Vec<(Range<usize>, Check)>,
     comparisons: Vec<Comparison>,
     subscripts: Vec<usize>,
+    applications: Vec<Range<usize>>,
 }
 
 impl OperandFinder<'_, '_> {
@@ -121,6 +130,7 @@ impl OperandFinder<'_, '_> {
         let level = |literal, has_sequence, keys| Level {
             literal,
             has_sequence,
+            value: at + 1,
             term: at + 1,
             follows_tilde: false,
             operand: at + 1,
@@ -129,6 +139,11 @@ impl OperandFinder<'_, '_> {
             keys,
             is_loop_target: false,
         };
+        match (self.levels.last_mut(), self.position, token.text) {
+            (Some(level), Position::Operand, _) => level.value = at,
+            (Some(level), Position::Operator, "|" | "is") => self.applications.push(level.value..at),
+            _ => {}
+        }
         self.position = match (token.kind, token.text, self.position) {
             (Kind::Text, ..) => return,
             (Kind::Start, text, _) => {

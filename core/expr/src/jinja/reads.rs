@@ -6,7 +6,7 @@ use minijinja::syntax::SyntaxConfig;
 
 use super::dialect;
 use super::engine::{compile, is_template};
-use super::tree::{arguments, contents, expressions, operands};
+use super::tree::{arguments, operands, outermost_expressions};
 
 /// Returns `true` if a template may read a variable. One that can't be compiled by itself may read any.
 pub fn may_read(template: &str, variable: &str) -> bool {
@@ -29,13 +29,7 @@ pub fn member_paths(template: &str, variable: &str) -> Option<Vec<Vec<String>>> 
     compile(template, false).ok()?;
     let (text, mut paths) = (dialect::to_engine(template), Vec::new());
     let parsed = parse(&text, "template", SyntaxConfig::default()).ok()?;
-    let (mut statements, mut open) = (vec![&parsed], Vec::new());
-    while let Some(statement) = statements.pop() {
-        open.extend(expressions(statement));
-        let (inner, body, other) = contents(statement);
-        open.extend(inner);
-        statements.extend(body.iter().chain(other));
-    }
+    let mut open = outermost_expressions(&parsed);
     while let Some(expr) = open.pop() {
         if let Some(path) = path_of(expr, variable) {
             paths.push(path);

@@ -59,6 +59,19 @@ pub(crate) fn contents<'a, 't>(statement: &'a Stmt<'t>) -> (&'a [Expr<'t>], &'a 
     }
 }
 
+/// The expressions of a statement and of all statements inside it, without their operands.
+pub(crate) fn outermost_expressions<'a, 't>(statement: &'a Stmt<'t>) -> Vec<&'a Expr<'t>> {
+    let mut open = vec![statement];
+    let mut found = Vec::new();
+    while let Some(statement) = open.pop() {
+        found.extend(expressions(statement));
+        let (inner, body, other) = contents(statement);
+        found.extend(inner);
+        open.extend(body.iter().chain(other));
+    }
+    found
+}
+
 /// The values that a call passes.
 pub(super) fn arguments<'a, 't>(args: &'a [CallArg<'t>]) -> impl Iterator<Item = &'a Expr<'t>> {
     args.iter().map(|argument| match argument {

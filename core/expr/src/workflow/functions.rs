@@ -33,6 +33,11 @@ const FILTERS: [(&str, &str); 3] = [
     ),
 ];
 
+/// Returns `true` for a function that is also a filter, which applies to its first argument.
+pub(super) fn is_filter(function: &str) -> bool {
+    FILTERS.iter().flat_map(|(_, names)| names.split(' ')).any(|name| name == function)
+}
+
 /// Adapts the environment of parameter templates to workflows.
 pub(super) fn register(env: &mut Environment<'_>) {
     for name in ["decrypt_kv", "to_complex"] {

@@ -187,6 +187,10 @@ pub fn evaluate_list(value: &Value, scope: &Scope<'_>) -> Result<Option<Traced<V
             origin.marks = origin.marks.under("0");
             Some(Traced { value: vec![hosts.into()], origin })
         }
+        Value::Null if scope.is_steps() => {
+            let message = "for_each has no value. To skip the step in that case, add \"or []\".".to_owned();
+            return Err(EvalError { class: "TypeError", message });
+        }
         _ => None,
     })
 }

@@ -9,8 +9,8 @@ use model::{Json, Object};
 use pycompat::TextCache;
 use serde_json::Value;
 
-use super::functions;
-use super::scope::Scope;
+use super::scope::{Dialect, Scope};
+use super::{functions, steps};
 use crate::error::RawEvalError;
 use crate::jinja::compiled::Compiled;
 use crate::jinja::engine::BASE;
@@ -29,6 +29,12 @@ const MAX_EXPORTED_BYTES: usize = 1 << 20;
 static ENV: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut env = BASE.clone();
     functions::register(&mut env);
+    env
+});
+
+static STEPS_ENV: LazyLock<Environment<'static>> = LazyLock::new(|| {
+    let mut env = ENV.clone();
+    steps::register(&mut env);
     env
 });
 
@@ -56,15 +62,22 @@ pub(super) struct Template {
 type Cache = TextCache<Result<Arc<Template>, RawEvalError>>;
 static TEMPLATES: LazyLock<Cache> = LazyLock::new(Cache::default);
 static EXPRESSIONS: LazyLock<Cache> = LazyLock::new(Cache::default);
+static STEPS_TEMPLATES: LazyLock<Cache> = LazyLock::new(Cache::default);
+static STEPS_EXPRESSIONS: LazyLock<Cache> = LazyLock::new(Cache::default);
 
 impl Template {
-    fn new(source: Source<'_>) -> Result<Arc<Self>, RawEvalError> {
-        let (cache, text) = match source {
-            Source::Template(text) => (&TEMPLATES, text),
-            Source::Expression(text) => (&EXPRESSIONS, text),
+    fn new(source: Source<'_>, dialect: Dialect) -> Result<Arc<Self>, RawEvalError> {
+        let (cache, text) = match (source, dialect) {
+            (Source::Template(text), Dialect::Steps) => (&STEPS_TEMPLATES, text),
+            (Source::Expression(text), Dialect::Steps) => (&STEPS_EXPRESSIONS, text),
+            (Source::Template(text), _) => (&TEMPLATES, text),
+            (Source::Expression(text), _) => (&EXPRESSIONS, text),
         };
         cache.get_or_compile(text, || {
-            let compiled = Compiled::new(&ENV, source)?;
+            let compiled = match dialect {
+                Dialect::Steps => Compiled::adapted(&STEPS_ENV, source, steps::adapt),
+                Dialect::Orquesta | Dialect::Mistral => Compiled::new(&ENV, source),
+            }?;
             let only = if compiled.changes { None } else { spelled_variables(text) };
             Ok(Arc::new(Self { compiled, only, steps: OnceLock::new() }))
         })
@@ -106,7 +119,7 @@ pub(super) fn inline(text: &str, scope: &Scope<'_>) -> Result<Evaluated, RawEval
 
 /// Like [`inline`], with further variables.
 pub(super) fn inline_with(text: &str, scope: &Scope<'_>, locals: &Object) -> Result<Evaluated, RawEvalError> {
-    let template = Template::new(Source::Expression(text))?;
+    let template = Template::new(Source::Expression(text), scope.tasks.dialect())?;
     let value = template.evaluate(scope, locals)?;
     if value.is_undefined() {
         return Err(RawEvalError::Unresolved(text.to_owned()));
@@ -119,22 +132,22 @@ pub(super) fn inline_with(text: &str, scope: &Scope<'_>, locals: &Object) -> Res
 
 /// Renders a text with blocks.
 pub(super) fn block(text: &str, scope: &Scope<'_>) -> Result<String, RawEvalError> {
-    let rendered = Template::new(Source::Template(text))?.evaluate(scope, &Object::new())?;
+    let rendered = Template::new(Source::Template(text), scope.tasks.dialect())?.evaluate(scope, &Object::new())?;
     Ok(rendered.as_str().unwrap_or_default().to_owned())
 }
 
 pub(super) fn is_valid_expression(text: &str) -> bool {
-    Template::new(Source::Expression(text)).is_ok()
+    Template::new(Source::Expression(text), Dialect::Steps).is_ok()
 }
 
 /// Returns the variables and functions that a text names.
 pub(super) fn context_names(text: &str) -> Result<Vec<String>, RawEvalError> {
-    Ok(Template::new(Source::Template(text))?.compiled.names.clone())
+    Ok(Template::new(Source::Template(text), Dialect::Steps)?.compiled.names.clone())
 }
 
 /// Compiles a text without evaluating it.
 pub(super) fn check(text: &str) -> Result<(), RawEvalError> {
-    Template::new(Source::Template(text)).map(drop)
+    Template::new(Source::Template(text), Dialect::Orquesta).map(drop)
 }
 
 /// Like [`convert`], but large data stays unparsed, and a list that is made from it is converted item by item.

@@ -138,13 +138,15 @@ impl Call {
             self.add(parameter_name(&variable), json!({"type": "string", "env": variable}), text.into());
         }
         for (variable, file) in take("files") {
-            if !file.is_null() && FileRef::id_in(&file).is_none() {
+            // `default('')` gives an empty text for a missing file.
+            let is_missing = file.is_null() || file == "";
+            if !is_missing && FileRef::id_in(&file).is_none() {
                 return Err(format!(
                     "files.{variable} must be a parameter of type file, or one of an earlier step's files."
                 ));
             }
             self.schemas.insert(parameter_name(&variable), json!({"type": "file", "env": variable}));
-            self.values.extend((!file.is_null()).then(|| (parameter_name(&variable), file)));
+            self.values.extend((!is_missing).then(|| (parameter_name(&variable), file)));
         }
         self.values.extend(take("input").into_iter().filter(|(_, value)| !value.is_null()));
         Ok(())

@@ -1,7 +1,19 @@
 //! Templates of workflows that are lists of steps: plain Jinja with variables, evaluated once.
+//!
+//! They differ from other templates in what they refuse to order (`ordering`), and in what `default` covers (`defaults`).
+//! `review` finds their mistakes before they run.
 
+mod defaults;
+mod ordering;
+mod review;
+mod types;
+
+use minijinja::Environment;
+use minijinja::machinery::ast::Stmt;
 use model::origin::Origin;
 
+pub use self::review::{Mistake, Remark, Review, review};
+pub use self::types::Type;
 use super::host_lists::{self, Need};
 use super::reads::MarkedScope;
 use super::scope::Scope;
@@ -11,6 +23,18 @@ use crate::origin::{Syntax, Template};
 
 /// Functions that read from outside the workflow.
 pub(super) const FUNCTIONS: [&str; 4] = ["config", "st2kv", "outcome", "callback_url"];
+
+/// Adds the filters and tests that [`adapt`] uses, and replaces those that order values.
+pub(super) fn register(env: &mut Environment<'_>) {
+    defaults::register(env);
+    ordering::register(env);
+}
+
+/// Rewrites a template for the rules of steps.
+pub(super) fn adapt(text: &str, parsed: &Stmt<'_>, names: &[String]) -> Option<String> {
+    let covered = defaults::rewrite(text, parsed, names);
+    ordering::rewrite(covered.as_deref().unwrap_or(text)).or(covered)
+}
 
 /// Shell text such as `${#list[@]}` looks like the start of a Jinja comment, so a comment alone makes no template.
 pub fn is_template(text: &str) -> bool {
