@@ -134,7 +134,7 @@ fn route(value: Option<Jinja>) -> Option<u32> {
 pub(super) fn function(name: &str, scope: &Scope<'_>, template: &Template, lookups: &Arc<Lookups>) -> Option<Jinja> {
     if scope.is_steps() {
         let value = match name {
-            "steps" => Some(scope.tasks.steps(template.steps())),
+            "steps" => Some(scope.steps(template.steps())),
             "item" if scope.item.is_some() => scope.item.map(Into::into),
             _ => scope.tasks.variable(name),
         };
