@@ -37,7 +37,8 @@ pub async fn send(channel: &Channel<Msg>, line: &Line) -> Result<(), russh::Erro
     if let Some(input) = &line.stdin {
         channel.data_bytes(input.clone()).await?;
     }
-    channel.eof().await
+    // A terminal's input has no end. OpenSSH ignores one, and Dropbear 2025.89 answers it by hanging up the terminal.
+    if line.wants_terminal { Ok(()) } else { channel.eof().await }
 }
 
 /// Waits until the host closes the channel.
