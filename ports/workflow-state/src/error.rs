@@ -58,7 +58,7 @@ pub enum OpenError {
 /// Advice for the workflow's author; these limits can't be raised.
 fn way_out(what: &str) -> &'static str {
     match what {
-        "a commit" => "give tasks with many items a `concurrency`, and publish less",
+        "a commit" => "start fewer items at once, for example in batches, and publish less",
         "a document" => "publish only what later tasks need, and pass large values by file or URL",
         _ => "use a shorter one",
     }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::contract::{self, Factory as _, HOLD, begin, drain_of, id, message, using_all};
-use servers::{PgBouncer, Postgres, pgbouncer};
+use servers::{PgBouncer, Postgres, Relay, pgbouncer};
 use sqlx::{Connection as _, Row as _};
 use test_support::workflows::postgres::Schema;
 use test_support::{Deadline, eventually_within, until};
@@ -125,6 +125,23 @@ async fn pgbouncer_must_pool_sessions() {
     assert_eq!(state.deliver(id(1), &message(1)).await, Ok(true));
     drain_of(&*state, Some(id(1))).await.release().await;
     through.clean().await;
+}
+
+/// Logging in takes several round trips, and here longer than a health check waits. A query takes at most two.
+#[tokio::test]
+async fn slow_login_is_completed_for_a_later_call() {
+    let Some(schema) = Schema::shared().await else { return };
+    let server = schema.url.split(['@', '/']).nth(3).unwrap();
+    let relay = Relay::start(server.to_owned()).await.unwrap();
+    let mut options = PostgresOptions::new(schema.url.replace(server, &relay.address.to_string()));
+    options.schema.clone_from(&schema.name);
+    let state = PostgresState::open(options).await.unwrap();
+    relay.set_delay(Duration::from_millis(250));
+    assert!(state.health_check().await.is_err());
+    eventually_within("it answers", TEST_TIMEOUT, || async { state.health_check().await.ok() }).await;
+    relay.set_delay(Duration::ZERO);
+    state.close().await;
+    schema.clean().await;
 }
 
 #[tokio::test]

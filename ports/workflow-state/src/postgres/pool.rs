@@ -3,13 +3,16 @@
 //! A connection returns to the pool only after it has completed its work. If a call fails or its future is dropped, the
 //! connection is closed, by which the database rolls its transaction back. sqlx's own pool isn't used because it sends
 //! a ping for each returned connection.
+//!
+//! Logging in costs both sides far more than a call. A busy server must therefore not lose its connections: calls would
+//! spend their time on logins, time out, and keep it busy.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use model::Backoff;
 use parking_lot::Mutex;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::hosts::Hosts;
@@ -98,9 +101,14 @@ impl Pool {
         self.idle.lock().clear();
     }
 
-    /// Leaves a server that hasn't answered in time, and returns the error for that.
+    /// Returns the error for a call that has timed out, and closes the idle connections that may lead to a lost server.
+    /// Those that have just completed a call remain, because their server is merely busy.
     pub fn time_out(&self) -> StateError {
-        self.close_idle();
+        self.idle.lock().retain(|(_, since)| since.elapsed() < self.timeout / 2);
+        self.no_answer()
+    }
+
+    fn no_answer(&self) -> StateError {
         StateError::Unavailable(format!("PostgreSQL: no answer within {:?}", self.timeout))
     }
 
@@ -132,11 +140,25 @@ impl Pool {
             idle.retain(|(session, since)| session.host == primary && since.elapsed() < MAX_IDLE_TIME);
             idle.pop()
         };
-        let session = match idle {
-            Some((session, _)) => session,
-            None => self.connect().await?,
-        };
-        Ok(PooledSession { session, pool: Arc::clone(self), permit })
+        match idle {
+            Some((session, _)) => Ok(PooledSession { session, pool: Arc::clone(self), permit }),
+            None => Arc::clone(self).add_connection(permit).await,
+        }
+    }
+
+    /// Opens a connection. If the caller gives up meanwhile, the login continues, and a later call gets the connection.
+    /// The task holds the permit, so the pool's size limits these tasks, and [`Self::close`] waits for them.
+    async fn add_connection(self: Arc<Self>, permit: OwnedSemaphorePermit) -> Result<PooledSession, SqlError> {
+        let (reply, answer) = oneshot::channel();
+        tokio::spawn(async move {
+            let late = |_| Err(SqlError { error: self.no_answer(), cause: Cause::ConnectionLost });
+            let session = timeout(self.timeout, self.connect()).await.unwrap_or_else(late);
+            let pooled = session.map(|session| PooledSession { session, pool: self, permit });
+            if let Err(Ok(unwanted)) = reply.send(pooled) {
+                unwanted.release();
+            }
+        });
+        answer.await.map_err(|_| closed())?
     }
 
     /// Runs a statement and returns the number of affected rows. It may be repeated, as by [`Self::retry`].
