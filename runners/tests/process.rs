@@ -100,6 +100,24 @@ async fn a_time_out_ends_the_whole_session() {
 }
 
 #[tokio::test]
+async fn the_grace_period_lasts_until_the_last_process_has_ended() {
+    let directory = tempfile::tempdir().unwrap();
+    let ready = directory.path().join("ready");
+    // The shell ends at once. Its child leaves the cleanup to a process that starts after the signal.
+    let child = format!("trap \"(sleep 0.3; echo released) & exit\" TERM; sleep 100 & : >{}; wait", ready.display());
+    let (mut child, pipes) = start(&format!("sh -c '{child}'; echo unreached"));
+    until("the child is ready", PROCESS_TIMEOUT, async || ready.exists()).await;
+    let (stopper, mut stop) = StopReceiver::new();
+    stopper.stop(StopReason::Cancel);
+    let limits = Limits { grace: Duration::from_secs(100), ..LIMITS };
+    let live = LiveOutput::none();
+    let done = supervise(&mut child, pipes, limits, &mut stop, &live, never_waits());
+    let done = tokio::time::timeout(PROCESS_TIMEOUT, done).await.unwrap().unwrap();
+    assert_eq!(done.exit, Exit::Signal(15));
+    assert_eq!(done.stdout.into_text(), "released\n");
+}
+
+#[tokio::test]
 async fn a_script_that_ignores_sigterm_is_killed() {
     let (mut child, pipes) = start("trap '' TERM; echo ready; while :; do sleep 0.05; done");
     let (stopper, mut stop) = StopReceiver::new();

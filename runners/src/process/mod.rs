@@ -4,6 +4,7 @@ pub mod capture;
 pub mod cgroup;
 mod cgroup_mounts;
 mod cgroup_subtree;
+mod members;
 pub mod orphans;
 mod pidfd;
 pub mod session_signals;

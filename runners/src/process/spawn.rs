@@ -75,6 +75,12 @@ pub trait Process: Send {
     /// Process id, which is also the id of the process group and session.
     fn pid(&self) -> i32;
 
+    /// Returns the variable, as `NAME=value`, by which a stop finds descendants that have left the session. Without one,
+    /// such daemons keep running.
+    fn mark(&self) -> Option<&str> {
+        None
+    }
+
     /// Waits for the end of the process and returns its exit status. Cancel safe; may be called again.
     async fn exit(&mut self) -> io::Result<Exit>;
 }
@@ -118,7 +124,7 @@ impl Command {
         let pid = start.run().map_err(name_size_limit)?;
         // The process id is still valid even if the child has ended, because nobody has waited for it.
         let handle = PidFd::open(pid).inspect_err(|_| abandon(pid))?;
-        Ok(Child { pid, handle, exit: None })
+        Ok(Child { pid, handle, exit: None, mark: None })
     }
 }
 
@@ -156,9 +162,15 @@ pub struct Child {
     pid: i32,
     handle: PidFd,
     exit: Option<Exit>,
+    mark: Option<String>,
 }
 
 impl Child {
+    /// See [`Process::mark`].
+    pub fn set_mark(&mut self, mark: String) {
+        self.mark = Some(mark);
+    }
+
     fn reap(&self) -> io::Result<Option<Exit>> {
         // The id isn't reused before the child is reaped.
         let id = WaitId::Pid(Pid::from_raw(self.pid).ok_or(io::ErrorKind::InvalidInput)?);
@@ -175,6 +187,10 @@ impl Child {
 impl Process for Child {
     fn pid(&self) -> i32 {
         self.pid
+    }
+
+    fn mark(&self) -> Option<&str> {
+        self.mark.as_deref()
     }
 
     async fn exit(&mut self) -> io::Result<Exit> {

@@ -8,6 +8,9 @@ pub struct Stat {
     pub has_ended: bool,
     /// `None` if the parent is outside of the PID namespace.
     pub parent: Option<Pid>,
+    pub group: Option<Pid>,
+    pub session: Option<Pid>,
+    pub is_sudo: bool,
     /// Clock ticks between the boot and the start of the process.
     pub started_at: u64,
 }
@@ -21,7 +24,8 @@ impl Stat {
 
     /// Parses `pid (name) state parent …`, where the name may contain any characters.
     fn parse(line: &str) -> Option<Self> {
-        let fields: Vec<&str> = line.rsplit_once(") ")?.1.split(' ').collect();
+        let (head, rest) = line.rsplit_once(") ")?;
+        let fields: Vec<&str> = rest.split(' ').collect();
         // By the numbers of proc(5), in which the state is the third field.
         let field = |number: usize| fields.get(number - 3).copied();
         let threads: u32 = field(20)?.parse().ok()?;
@@ -29,6 +33,10 @@ impl Stat {
             // The state is that of the first thread, which may end before the others.
             has_ended: matches!(field(3)?, "Z" | "X") && threads <= 1,
             parent: Pid::from_raw(field(4)?.parse().ok()?),
+            // Both are -1 for a process that is being removed.
+            group: Pid::from_raw(field(5)?.parse::<i32>().ok()?.max(0)),
+            session: Pid::from_raw(field(6)?.parse::<i32>().ok()?.max(0)),
+            is_sudo: head.split_once(" (")?.1 == "sudo",
             started_at: field(22)?.parse().ok()?,
         })
     }
@@ -41,9 +49,10 @@ mod tests {
     #[test]
     fn process_has_ended_with_its_last_thread() {
         let parse = |state: &str, threads: u32| {
-            Stat::parse(&format!("7 (a) Z) {state} 1 7 7 0 -1 4194304 90 0 0 0 0 0 0 0 20 0 {threads} 0 4711 0 0\n"))
+            Stat::parse(&format!("7 (a) Z) {state} 1 6 5 0 -1 4194304 90 0 0 0 0 0 0 0 20 0 {threads} 0 4711 0 0\n"))
         };
-        assert_eq!(parse("Z", 1), Some(Stat { has_ended: true, parent: Pid::from_raw(1), started_at: 4711 }));
+        let [parent, group, session] = [1, 6, 5].map(Pid::from_raw);
+        assert_eq!(parse("Z", 1), Some(Stat { has_ended: true, parent, group, session, is_sudo: false, started_at: 4711 }));
         assert!(!parse("Z", 2).unwrap().has_ended && !parse("S", 1).unwrap().has_ended);
         assert_eq!(Stat::parse(""), None);
     }

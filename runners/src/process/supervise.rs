@@ -15,8 +15,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::capture::Capture;
+use super::members::Members;
 use super::pidfd::has_ended;
-use super::session_signals::{Signal, signal_session};
 use super::spawn::{Exit, Process};
 use super::watchdog::Watched;
 use crate::live_output::LiveOutput;
@@ -174,7 +174,9 @@ async fn copy(source: &mut pipe::Receiver, kept: &mut Capture, kind: OutputType,
     }
 }
 
-/// Waits until the process has ended. If it times out or must stop, it gets SIGTERM, and SIGKILL after the grace period.
+/// Waits until the process has ended. If it times out or must stop, all its [`Members`] get SIGTERM, and those that
+/// outlast the grace period get SIGKILL.
+///
 /// Returns its exit status, `true` if it timed out, and the reason if it was stopped.
 async fn wait(
     process: &mut dyn Process,
@@ -200,44 +202,32 @@ async fn wait(
         }
     };
     let timed_out = stopped.is_none();
-    let mut ended = None;
+    let mut members = Members::of(process)?;
     if stopped != Some(StopReason::SessionLost) {
-        signal(pid, Signal::SIGTERM).await;
+        members.terminate().await;
         let mut grace = pin!(sleep(limits.grace));
-        while ended.is_none() && stopped != Some(StopReason::SessionLost) {
+        let mut ended = pin!(async {
+            process.exit().await?;
+            members.ended().await;
+            io::Result::Ok(())
+        });
+        while stopped != Some(StopReason::SessionLost) {
             tokio::select! {
-                exit = process.exit() => ended = Some(exit?),
+                ended = &mut ended => {
+                    ended?;
+                    break;
+                }
                 reason = stop.next() => stopped = Some(reason),
                 () = &mut grace => break,
             }
         }
     }
-    let exit = match ended {
-        Some(exit) => exit,
-        None => {
-            signal(pid, Signal::SIGKILL).await;
-            timeout(KILL_TIMEOUT, process.exit()).await.unwrap_or_else(|_| {
-                tracing::error!(pid, "the process survived SIGKILL and is left running");
-                Ok(Exit::Signal(libc::SIGKILL))
-            })?
-        }
-    };
-    // Kills the remaining descendants, such as those that ignored SIGTERM.
-    signal(pid, Signal::SIGKILL).await;
+    members.kill().await;
+    let exit = timeout(KILL_TIMEOUT, process.exit()).await.unwrap_or_else(|_| {
+        tracing::error!(pid, "the process survived SIGKILL and is left running");
+        Ok(Exit::Signal(libc::SIGKILL))
+    })?;
     Ok((exit, timed_out, stopped))
-}
-
-/// Signals a session; processes of other users by sudo.
-async fn signal(pid: i32, signal: Signal) {
-    if signal_session(pid, signal).await {
-        return;
-    }
-    let signalled = async { crate::shell::sudo::signal_session(pid, signal)?.exit().await };
-    match timeout(KILL_TIMEOUT, signalled).await {
-        Ok(Ok(_)) => {}
-        Ok(Err(error)) => tracing::warn!(pid, %error, "could not signal processes of another user"),
-        Err(_) => tracing::warn!(pid, "sudo takes too long to signal processes of another user"),
-    }
 }
 
 /// Reads what a pipe holds now: at most its capacity, because another process may go on writing.

@@ -1,5 +1,6 @@
 //! Command lines that run as another user, and signals to such processes.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::args::quote;
@@ -16,7 +17,7 @@ pub const NO_INPUT: &str = "exec </dev/null; ";
 const KEPT_NAMES: &str = "SQUALL_KEPT_VARIABLES";
 
 /// Shell that exists on every machine.
-const SH: &str = "/bin/sh";
+pub const SH: &str = "/bin/sh";
 
 /// The node's user, and the user that actions run as.
 #[derive(Debug, Clone)]
@@ -164,10 +165,13 @@ fn is_early_variable(name: &str) -> bool {
     NAMES.contains(&name) || name.starts_with("LD_") || name.starts_with("BASH_FUNC_")
 }
 
-/// Signals a session with processes of other users, as far as sudo permits. The caller waits for the process.
-pub fn signal_session(sid: i32, signal: Signal) -> std::io::Result<Child> {
+/// Signals sessions with processes of other users, as far as sudo permits. If there are `parents`, only their children get
+/// the signal. The caller waits for the process.
+pub fn signal_as_root(signal: Signal, sessions: &BTreeSet<i32>, parents: &BTreeSet<i32>) -> std::io::Result<Child> {
     let name = signal.as_str().trim_start_matches("SIG");
-    let command = format!("exec sudo -n pkill -{name} -s {sid}");
+    let list = |pids: &BTreeSet<i32>| Vec::from_iter(pids.iter().map(i32::to_string)).join(",");
+    let children = if parents.is_empty() { String::new() } else { format!(" -P {}", list(parents)) };
+    let command = format!("exec sudo -n pkill -{name} -s {}{children}", list(sessions));
     let helper = crate::process::Command {
         program: "/bin/sh".to_owned(),
         args: vec!["sh".to_owned(), "-c".to_owned(), command],
