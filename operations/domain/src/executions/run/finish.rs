@@ -1,11 +1,14 @@
 //! Storing the outcome of an attempt.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use model::execution::CancelMode;
 use model::execution::failure::FailureSummary;
-use model::execution::remote_work::hosts_in;
+use model::execution::remote_work::{HOSTS_FIELD, hosts_in};
 use model::{Execution, Json, Object, ResultValue, Status, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
+use store::StoreExt;
 
 use super::remote_work;
 use crate::executions::StoredExecution;
@@ -48,8 +51,7 @@ pub async fn finish_masking(
     let (mut result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
     let unconfirmed = hosts_in(&result, outcome.status == Status::Succeeded);
     let is_stopped = outcome.status == Status::Canceled && !claimed.action_is_workflow;
-    let has_note =
-        is_stopped && Box::pin(remote_work::add_cancellation(services, claimed, &mut result, &unconfirmed)).await?;
+    let has_note = is_stopped && Box::pin(add_cancellation(services, claimed, &mut result, &unconfirmed)).await?;
     let failure = if outcome.status.is_failed() {
         Box::pin(summarize(services, claimed, outcome.status, result.clone(), &found)).await?
     } else {
@@ -85,6 +87,37 @@ pub async fn finish_masking(
     let finished = finished.await;
     result.delete_if_orphaned(services, claimed, &finished).await;
     finished
+}
+
+/// Adds the note of its cancellation to the result of a stopped attempt. Returns `false` if the note is to be the whole result.
+async fn add_cancellation(
+    services: &Services,
+    claimed: &Execution,
+    result: &mut Json,
+    unconfirmed: &BTreeSet<String>,
+) -> Result<bool> {
+    if !result.is_object() || claimed.lost_node().is_some() {
+        return Ok(false);
+    }
+    let current = services.store.read::<Execution>(claimed.id).await?;
+    let current = current.filter(|current| current.status == Status::Canceling && keeps_output(current));
+    let Some(ResultValue::Inline(Value::Object(note))) = current.and_then(|current| current.doc.result) else {
+        return Ok(false);
+    };
+    for (name, value) in note {
+        result.insert(&name, value);
+    }
+    if !unconfirmed.is_empty() {
+        result.insert(HOSTS_FIELD, json!(unconfirmed));
+    }
+    Ok(true)
+}
+
+/// Only the result tells how far each host got, and the cleanup of a workflow reads that of a script or of a task that has
+/// timed out. Other canceled actions have only the note, as in StackStorm.
+fn keeps_output(canceled: &Execution) -> bool {
+    let is_step = canceled.registered_action() != canceled.action;
+    canceled.remote_work.is_some() || is_step || canceled.cancel_mode == CancelMode::Timeout
 }
 
 /// Masks all secrets that are known by now, because a summary may have only a part of one.

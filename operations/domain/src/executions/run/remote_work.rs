@@ -7,9 +7,8 @@
 use std::collections::BTreeSet;
 
 use model::execution::remote_work::{HOSTS_FIELD, RemoteWork};
-use model::{Execution, ExternalWork, Json, Object, ResultValue, Status, Timestamp, Versioned};
-use serde_json::{Value, json};
-use store::StoreExt;
+use model::{Execution, ExternalWork, Object, ResultValue, Timestamp, Versioned};
+use serde_json::json;
 
 pub use crate::executions::pools::STOP_TIMEOUT;
 use crate::executions::record::secrets::add_texts;
@@ -61,31 +60,6 @@ pub(super) fn settle(execution: &mut Execution, unconfirmed: &BTreeSet<String>) 
         let details = work.details;
         execution.remote_work = Some(Box::new(RemoteWork { hosts, details, ..RemoteWork::default() }));
     }
-}
-
-/// Adds the note of its cancellation to the result of an attempt that has worked on hosts, because only that result tells
-/// how far each of them got. Returns `false` for other attempts.
-pub(super) async fn add_cancellation(
-    services: &Services,
-    claimed: &Execution,
-    result: &mut Json,
-    unconfirmed: &BTreeSet<String>,
-) -> Result<bool> {
-    if !result.is_object() || claimed.lost_node().is_some() {
-        return Ok(false);
-    }
-    let current = services.store.read::<Execution>(claimed.id).await?;
-    let current = current.filter(|current| current.status == Status::Canceling && current.remote_work.is_some());
-    let Some(ResultValue::Inline(Value::Object(note))) = current.and_then(|current| current.doc.result) else {
-        return Ok(false);
-    };
-    for (name, value) in note {
-        result.insert(&name, value);
-    }
-    if !unconfirmed.is_empty() {
-        result.insert(HOSTS_FIELD, json!(unconfirmed));
-    }
-    Ok(true)
 }
 
 /// Names the unconfirmed hosts in a result that doesn't come from the runner: an error, or the note of a cancellation.
