@@ -16,6 +16,7 @@ use super::{AdmittedExecution, ExecutionRequest, approval_policy, awaited_approv
 use crate::executions::StoredExecution;
 use crate::executions::basis::decision::{Changes, Facts, Question, Verdict, decide};
 use crate::executions::basis::{Basis, baseline};
+use crate::executions::record::large;
 use crate::executions::record::update::{change_stored, refuse};
 use crate::executions::wait::approval_settings::MAX_TITLE_CHARS;
 use crate::executions::wait::inquiry;
@@ -26,9 +27,9 @@ use crate::{DomainError, Result, Services};
 const NEW_SETTINGS: &str = "If earlier tasks have run with the old settings, the cleanup uses those too, so a rollback \
     can miss what the remaining tasks change. To avoid that, reject this change and start the workflow again.";
 
-pub(super) async fn read(services: &Services, id: Id) -> Result<Box<Execution>> {
+pub(super) async fn read(services: &Services, id: Id) -> Result<StoredExecution> {
     let gone = || DomainError::Invalid(format!("Its approval depends on execution {id}, which has been deleted."));
-    Ok(Box::new(services.store.read::<Execution>(id).await?.ok_or_else(gone)?.doc))
+    large::read(services, id).await?.ok_or_else(gone)
 }
 
 /// Lets an execution wait for the approval that it lacks, if any, and schedules it again. It fails if nobody can be asked.

@@ -1,5 +1,7 @@
 //! The workflows above an execution.
 
+use std::sync::Arc;
+
 use model::execution::{CancelMode, PauseOrigin};
 use model::{Execution, Id, Resource, Status, Versioned};
 use serde::Deserialize;
@@ -146,7 +148,11 @@ const MAX_RERUN_CHAIN: usize = 1_000;
 pub async fn generations(services: &Services, execution: Id) -> Result<Vec<Versioned<Execution>>> {
     let (mut generations, mut next) = (Vec::new(), Some(execution));
     while let Some(id) = next.take().filter(|_| generations.len() < MAX_RERUN_CHAIN) {
-        if let Some(found) = services.store.read::<Execution>(id).await? {
+        let found = match super::large::cached(services, id).await? {
+            Some(cached) => Some(Arc::unwrap_or_clone(cached)),
+            None => services.store.read::<Execution>(id).await?,
+        };
+        if let Some(found) = found {
             next = found.continued();
             generations.push(found);
         }

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use budget::json::object_footprint;
+use model::host::selection::HostSelection;
 use model::{Execution, Id, Resource as _, Versioned};
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
@@ -18,6 +19,9 @@ use crate::executions::StoredExecution;
 const MAX_SMALL_BYTES: usize = 64 << 10;
 /// Maximum memory that a copy of a cached execution takes. Readers make copies without waiting for memory.
 const MAX_COPIED_BYTES: usize = 512 << 10;
+/// Estimated memory of a host in a selection, and of a permit.
+const SELECTED_HOST_BYTES: usize = 768;
+const PERMIT_BYTES: usize = 96;
 /// The cache's size is `limits.node_memory` divided by this.
 const MEMORY_DIVISOR: usize = 16;
 /// With a higher estimate, the cache would be divided into parts that are too small for the largest documents.
@@ -74,14 +78,22 @@ pub async fn cached(services: &Services, id: Id) -> Result<Option<StoredExecutio
 /// Caches a stored execution if it is large. `document_bytes` is the size of the text that it was read from, or 0.
 pub fn remember(services: &Services, execution: &Versioned<Execution>, document_bytes: usize) {
     let event = execution.cause.as_ref().map_or(0, |cause| cause.trigger_instance.as_str().len());
-    let shared = execution.parameters.footprint() + event;
-    if shared <= MAX_SMALL_BYTES {
+    let hosts = execution.selection.as_deref().map_or(0, host_count);
+    let shared = execution.parameters.footprint() + event + hosts * SELECTED_HOST_BYTES;
+    let permits = execution.permits.len() * PERMIT_BYTES;
+    if shared + permits <= MAX_SMALL_BYTES {
         return;
     }
     let secrets = execution.secrets.as_ref().map_or(0, String::len);
-    let copied = jobs::unshared_footprint(execution) + object_footprint(&execution.task_input) + secrets;
+    let copied = jobs::unshared_footprint(execution) + object_footprint(&execution.task_input) + secrets + permits;
     if copied <= MAX_COPIED_BYTES {
         let entry = Entry { execution: Arc::new(execution.clone()), bytes: document_bytes.max(shared + copied) };
         services.large_executions.0.insert(execution.id, entry);
     }
+}
+
+/// The groups that only its steps name are in a workflow's selection without their hosts.
+fn host_count(selection: &HostSelection) -> usize {
+    let members = selection.groups.values().map(Vec::len).sum();
+    (selection.hosts.len() + selection.skipped.len()).max(members)
 }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::execution::hosts::host_key;
 use model::host::plain::PlainHost;
 use model::host::selector::Selector;
-use model::{Execution, Host, Id, Key};
+use model::{Execution, GrantedPermit, Host, Id, Key};
 use store::{Condition, Query};
 
 use super::Limit;
@@ -128,32 +128,36 @@ pub fn held_by(execution: &Execution) -> BTreeSet<String> {
     keys.map(|key| lock_of(key).to_owned()).collect()
 }
 
-/// The workflows above an execution that hold hosts.
-#[derive(Default)]
-pub(super) struct HoldersAbove {
-    nearest: Option<StoredExecution>,
-    /// For each lock, the nearest workflow that holds it.
-    by_lock: BTreeMap<String, Id>,
-}
+/// The workflows above an execution that hold hosts, the nearest first. They may hold a thousand, of which a task needs one.
+pub(super) struct HoldersAbove(Vec<StoredExecution>);
 
 impl HoldersAbove {
     pub async fn read(services: &Services, execution: &Execution) -> Result<Self> {
-        let mut holders = Self::default();
+        let mut holders = Vec::new();
         let mut next = execution.parent;
         for _ in 0..execution.depth {
             let Some(id) = next else { break };
             let Some(workflow) = Box::pin(large::read(services, id)).await? else { break };
             next = workflow.parent;
-            for lock in held_by(&workflow) {
-                holders.by_lock.entry(lock).or_insert(id);
-                holders.nearest.get_or_insert_with(|| workflow.clone());
-            }
+            holders.extend(workflow.permits.iter().any(|permit| is_host_key(&permit.key)).then_some(workflow));
         }
-        Ok(holders)
+        Ok(Self(holders))
     }
 
     pub fn into_locks(self) -> impl Iterator<Item = String> {
-        self.by_lock.into_keys()
+        self.0.into_iter().flat_map(|workflow| held_by(&workflow))
+    }
+
+    /// Returns the nearest workflow that holds a lock.
+    fn holder(&self, lock: &str) -> Option<Id> {
+        let is_for_lock = |permit: &GrantedPermit| lock_of(&permit.key) == lock;
+        let holds = |workflow: &&StoredExecution| {
+            // Permits are requested in the order of their locks, so the search of all is only for a missing one.
+            let permits = &workflow.permits;
+            let place = permits.partition_point(|permit| is_host_key(&permit.key) && lock_of(&permit.key) < lock);
+            permits.get(place).is_some_and(is_for_lock) || permits.iter().any(is_for_lock)
+        };
+        self.0.iter().find(holds).map(|workflow| workflow.id)
     }
 
     /// Returns a lock that a task may not wait for, with the workflow that should have it. A workflow can't be asked to
@@ -164,12 +168,12 @@ impl HoldersAbove {
         task: &Execution,
         keys: &'a BTreeSet<String>,
     ) -> Option<(&Execution, &'a str)> {
-        let workflow: &Execution = self.nearest.as_ref()?;
+        let workflow: &Execution = self.0.first()?;
         let is_of_other_team = workflow.context.acting_team() != task.context.acting_team();
         if is_of_other_team && services.supports(Feature::LASTING_HOST_LOCKS) {
             return None;
         }
-        Some((workflow, keys.iter().find(|key| !self.by_lock.contains_key(*key))?))
+        Some((workflow, keys.iter().find(|key| self.holder(key).is_none())?))
     }
 }
 
@@ -184,7 +188,7 @@ pub(super) async fn limits(services: &Services, execution: &Execution) -> Result
         return Ok(Vec::new());
     }
     let has_turns = services.supports(Feature::LASTING_HOST_LOCKS);
-    let requested = keys.into_iter().filter_map(|key| match above.by_lock.get(&key) {
+    let requested = keys.into_iter().filter_map(|key| match above.holder(&key) {
         Some(workflow) => has_turns.then(|| format!("{key}{TURN_SEPARATOR}{workflow}")),
         None => Some(key),
     });
@@ -217,7 +221,7 @@ pub(crate) async fn require_held(services: &Services, execution: &Execution, wri
     let mut missing = &keys(services, execution, written).await? - &held_by(execution);
     if !missing.is_empty() {
         let above = HoldersAbove::read(services, execution).await?;
-        missing.retain(|key| !above.by_lock.contains_key(key));
+        missing.retain(|key| above.holder(key).is_none());
     }
     let Some(key) = missing.first() else { return Ok(()) };
     Err(DomainError::Invalid(format!(

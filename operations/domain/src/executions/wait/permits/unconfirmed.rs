@@ -30,7 +30,8 @@ const MAX_CHECKS_AT_ONCE: u64 = 20;
 
 /// Returns the record for an action that is completing; `None` if its unconfirmed hosts keep no lock.
 pub(crate) async fn find_in(services: &Services, execution: &Execution) -> Result<Option<UnconfirmedWork>> {
-    if execution.action_is_workflow || !services.supports(Feature::LASTING_HOST_LOCKS) {
+    let unconfirmed = execution.unconfirmed_hosts();
+    if unconfirmed.is_empty() || execution.action_is_workflow || !services.supports(Feature::LASTING_HOST_LOCKS) {
         return Ok(None);
     }
     let mut locks = host_locks::held_by(execution);
@@ -41,7 +42,7 @@ pub(crate) async fn find_in(services: &Services, execution: &Execution) -> Resul
     let written = WrittenHosts::of_stored(services, execution).await?;
     let targets = host_locks::targets(services, execution, &written).await?;
     let mut hosts = BTreeMap::new();
-    for name in execution.unconfirmed_hosts() {
+    for name in unconfirmed {
         let mut named = Vec::from_iter(targets.iter().filter(|target| target.is_named(&name)).cloned());
         if named.is_empty() {
             // A playbook also reaches hosts that no parameter names.
