@@ -134,6 +134,10 @@ impl domain::executions::run::workflows::WorkflowService for Workflows {
         content::lint::task_actions(&self.services, workflow).await
     }
 
+    async fn task_actions_without_hosts(&self, workflow: &model::Action) -> Result<Option<Vec<String>>, DomainError> {
+        content::lint::task_actions_without_hosts(&self.services, workflow).await
+    }
+
     async fn inspect(&self, definition: &str) -> Result<Vec<WorkflowFault>, DomainError> {
         if definition.len() > MAX_INSPECTED {
             let text = format!(

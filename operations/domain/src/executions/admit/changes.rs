@@ -7,12 +7,12 @@ use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::resource::to_object;
 use model::{Execution, Id, Object, ResourceSnapshot};
 use serde_json::{Value, json};
-use store::StoreExt;
 
 use crate::executions::basis::approved_hosts::ApprovedHosts;
 use crate::executions::basis::baseline::{self, pack_of};
 use crate::executions::basis::decision::{Changes, Drift};
 use crate::executions::basis::local_edits;
+use crate::executions::record::large;
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::{is_hidden_from, without_secrets};
 use crate::services::catalog::Plan;
@@ -135,7 +135,7 @@ pub async fn approved_revision(services: &Services, workflow: &Execution, pack: 
     }
     let (current, mut accepted) = (services.catalog.revision(pack).await?, BTreeSet::<Id>::new());
     for consent in baseline::originals(workflow.consents()) {
-        let Some(holder) = services.store.read::<Execution>(consent.holder).await? else { continue };
+        let Some(holder) = large::read(services, consent.holder).await? else { continue };
         accepted.extend(holder.coverage.iter().flat_map(|coverage| &coverage.accepted));
         let approved = match baseline::pack_state(services, consent.baseline, pack).await {
             // Admission reports that the record is gone.
@@ -223,6 +223,9 @@ impl Comparison<'_> {
             let sentence = match old {
                 _ if number >= MAX_SHOWN_HOSTS => format!("In all, {} hosts are new or have changed.", changed.len()),
                 Some(old) => format!("Host \"{name}\" changed from {} to {}.", old.describe(name), new.describe(name)),
+                None if !approved.is_recorded() => {
+                    format!("The workflow now uses host \"{name}\": {}.", new.describe(name))
+                }
                 None => format!("Host \"{name}\" was added: {}.", new.describe(name)),
             };
             self.add(&json!({"host": name, "login": new}), sentence);

@@ -10,16 +10,22 @@ use model::{Execution, ResourceSnapshot};
 use serde::Deserialize as _;
 use store::Query;
 
-use super::baseline;
+use super::{baseline, host_use};
 use crate::{Feature, Result, Services, hosts};
+
+/// The record of a run that uses no hosts. It covers none, so any host that the run gets later is put to the deciders.
+const NOT_RECORDED: &str = "none used";
 
 pub(crate) struct ApprovedHosts(Option<Arc<ResourceSnapshot>>);
 
 impl ApprovedHosts {
-    /// Returns the record for an approval of an execution: its own hosts, or all for a workflow, whose tasks may name any.
+    /// Returns the record for an approval of an execution: its own hosts, or all for a workflow whose tasks may name any.
     pub async fn record(services: &Services, guarded: &Execution) -> Result<Option<ResourceSnapshot>> {
         let mut covered = BTreeMap::new();
         if guarded.action_is_workflow && services.supports(Feature::HOSTS) {
+            if services.catalog.hosts().await?.has_hosts && !Box::pin(host_use::is_possible(services, guarded)).await? {
+                return Ok(Some(ResourceSnapshot::new(NOT_RECORDED.into())));
+            }
             let all = hosts::find(services, Query::all()).await?.into_iter();
             covered.extend(all.map(|(name, host)| (name, ApprovedHost { login: host.login, groups: host.groups })));
         } else if let Some(selection) = &guarded.selection {
@@ -32,6 +38,11 @@ impl ApprovedHosts {
     pub async fn of(services: &Services, consent: &Consent) -> Result<Self> {
         let Some(id) = consent.hosts else { return Ok(Self(None)) };
         Ok(Self(Some(baseline::snapshot(services, id).await?)))
+    }
+
+    /// Returns `false` if the record doesn't say which hosts there were.
+    pub fn is_recorded(&self) -> bool {
+        self.0.as_ref().is_none_or(|snapshot| snapshot.body != NOT_RECORDED)
     }
 
     pub fn login(&self, name: &str) -> Option<HostLogin> {

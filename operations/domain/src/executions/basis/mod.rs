@@ -5,6 +5,7 @@ pub(crate) mod approved_hosts;
 pub(crate) mod baseline;
 pub mod decision;
 pub(crate) mod deferred_defaults;
+mod host_use;
 pub mod local_edits;
 mod parameters;
 pub mod purpose;

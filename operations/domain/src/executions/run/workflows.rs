@@ -57,6 +57,11 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
         Ok(None)
     }
 
+    /// Like [`Self::task_actions`], but ignores scripts on the node. Returns `None` if a step itself may select hosts.
+    async fn task_actions_without_hosts(&self, _workflow: &Action) -> Result<Option<Vec<String>>> {
+        Ok(None)
+    }
+
     /// Returns the errors in an Orquesta definition. A text that isn't a definition at all is `DomainError::Invalid`.
     async fn inspect(&self, definition: &str) -> Result<Vec<WorkflowFault>>;
 

@@ -2,19 +2,51 @@
 
 use std::convert::Infallible;
 use std::future::Future;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
+use budget::json::footprint;
+use model::ResourceSnapshot;
 use quick_cache::sync::Cache as Entries;
+use quick_cache::{UnitWeighter, Weighter};
 use store::StoreError;
 
 /// Maximum number of entries.
 const MAX_ENTRIES: usize = 20_000;
+/// The memory of all snapshots is `limits.node_memory` divided by this.
+const SNAPSHOT_MEMORY_DIVISOR: usize = 8;
+/// Memory of an entry besides its snapshot's body.
+const ENTRY_BYTES: usize = 256;
+/// With a higher estimate, the cache would be divided into parts that are too small for the largest snapshots.
+const ESTIMATED_SNAPSHOTS: usize = 32;
 
 type Loaded<V> = Result<Option<V>, StoreError>;
 
 /// Values by name. One caller reads a value while others wait for it.
 #[derive(Debug)]
-pub(super) struct Cache<V>(LazyLock<Entries<String, Loaded<V>>>);
+pub(super) struct Cache<V, W = UnitWeighter>(LazyLock<Entries<String, Loaded<V>, W>>);
+
+/// Is bounded by memory, because the snapshot of an approval may have all hosts.
+pub(super) type Snapshots = Cache<Arc<ResourceSnapshot>, ByMemory>;
+
+#[derive(Debug, Clone)]
+pub(super) struct ByMemory;
+
+impl Weighter<String, Loaded<Arc<ResourceSnapshot>>> for ByMemory {
+    fn weight(&self, _: &String, loaded: &Loaded<Arc<ResourceSnapshot>>) -> u64 {
+        let body = if let Ok(Some(snapshot)) = loaded { footprint(&snapshot.body) } else { 0 };
+        (ENTRY_BYTES + body) as u64
+    }
+}
+
+fn snapshot_memory() -> usize {
+    budget::limits().node_memory / SNAPSHOT_MEMORY_DIVISOR
+}
+
+impl Default for Snapshots {
+    fn default() -> Self {
+        Self(LazyLock::new(|| Entries::with_weighter(ESTIMATED_SNAPSHOTS, snapshot_memory() as u64, ByMemory)))
+    }
+}
 
 impl<V: Clone> Default for Cache<V> {
     fn default() -> Self {
@@ -22,7 +54,7 @@ impl<V: Clone> Default for Cache<V> {
     }
 }
 
-impl<V: Clone> Cache<V> {
+impl<V: Clone, W: Weighter<String, Loaded<V>> + Clone> Cache<V, W> {
     /// Removes all entries if something has changed. A value that is being read then isn't kept, because it may be older
     /// than the change, and callers that wait for it read it again.
     pub(super) fn clear_if(&self, is_changed: bool) {
@@ -68,6 +100,23 @@ mod tests {
         let (first, second, ()) = tokio::join!(first, second, async { sender.send(7).unwrap() });
         assert_eq!((first, second), (Ok(Some(7)), Ok(Some(7))));
         assert!(cache.has("a") && !cache.has("b"));
+    }
+
+    #[tokio::test]
+    async fn snapshots_are_bounded_by_their_memory() {
+        let cache = Snapshots::default();
+        let of_size =
+            |bytes| Arc::new(ResourceSnapshot { id: model::Id::of_content(b""), body: "x".repeat(bytes).into() });
+        let fifth = of_size(snapshot_memory() / 5);
+        let names = Vec::from_iter((0..20).map(|number| number.to_string()));
+        names.iter().for_each(|name| cache.insert(name, fifth.clone()));
+        let kept = names.iter().filter(|name| cache.has(name)).count();
+        assert!((1..5).contains(&kept), "{kept} are kept");
+
+        let oversized = of_size(snapshot_memory());
+        let read = cache.get("oversized", async { Ok(Some(oversized.clone())) }).await;
+        assert!(read.unwrap().is_some_and(|read| Arc::ptr_eq(&read, &oversized)));
+        assert!(!cache.has("oversized"));
     }
 
     #[tokio::test]

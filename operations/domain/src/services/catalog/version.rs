@@ -11,7 +11,7 @@ use model::{
 };
 use parking_lot::Mutex;
 
-use super::cache::Cache;
+use super::cache::{Cache, Snapshots};
 use super::{Plan, TriggersByUrl};
 use crate::rules::flow_control::brakes::Brakes;
 
@@ -71,7 +71,7 @@ pub(super) struct Caches {
     rules: Mutex<Arc<Rules>>,
     pub brakes: Cache<Arc<Brakes>>,
     pub hosts: Cache<Arc<super::hosts::HostSummary>>,
-    pub snapshots: Cache<Arc<ResourceSnapshot>>,
+    pub snapshots: Snapshots,
 }
 
 impl Caches {

@@ -34,8 +34,6 @@ pub(super) struct Resolver<'a> {
     purpose: Purpose,
     /// The selections of the workflows above, the innermost first.
     above: Vec<Arc<HostSelection>>,
-    /// The hosts that users with the right to them have chosen for these workflows.
-    accepted: HashSet<String>,
     /// The record of the earliest approval that covers the work.
     approved: Option<ApprovedHosts>,
     earlier: EarlierTasks<'a>,
@@ -58,26 +56,13 @@ impl<'a> Resolver<'a> {
             let Some(id) = workflow else { break };
             let Some(found) = large::read(services, id).await? else { break };
             if let Some(consent) = found.consents().first().filter(|_| level == 0) {
-                approved = Some(ApprovedHosts::of(services, consent).await?);
+                approved = Some(ApprovedHosts::of(services, consent).await?).filter(ApprovedHosts::is_recorded);
             }
             above.extend(found.selection.clone());
             workflow = found.parent;
         }
         let earlier = EarlierTasks::of(services, execution, purpose).await?;
-        let chosen = above.iter().flat_map(|selection| selection.lists.values()).filter(|list| !list.is_fixed);
-        let has_choosers = execution.marks.as_ref().is_some_and(|marks| marks.has_limited_chooser());
-        let accepted = chosen.filter(|_| has_choosers).flat_map(HostList::registered).map(str::to_owned).collect();
-        Ok(Self {
-            services,
-            execution,
-            purpose,
-            above,
-            accepted,
-            approved,
-            earlier,
-            known: HostsByName::new(),
-            selection,
-        })
+        Ok(Self { services, execution, purpose, above, approved, earlier, known: HostsByName::new(), selection })
     }
 
     /// Adds the hosts of a list to the selection.
@@ -103,11 +88,13 @@ impl<'a> Resolver<'a> {
                 "Host \"{name}\" isn't registered. `st2 host list` shows the hosts."
             )));
         }
+        let accepted = if choosers.is_empty() { HashSet::new() } else { self.accepted() };
         let mut resolved = ResolvedList { items: Vec::new(), hosts: Vec::new(), has_accepted_hosts: false };
         for item in wanted {
             if let Some(name) = Selector::host_in(&item) {
                 if let Some(host) = self.known.get(name).filter(|_| !choosers.is_empty()).cloned() {
-                    resolved.has_accepted_hosts |= self.check_choosers(&host, choosers).await?;
+                    resolved.has_accepted_hosts |=
+                        accepted.contains(name) || self.check_choosers(&host, choosers).await?;
                 }
                 let Some(host) = self.add(name, named.contains(name), users).await? else { continue };
                 resolved.hosts.push(host);
@@ -121,10 +108,17 @@ impl<'a> Resolver<'a> {
         }
     }
 
-    /// Fails unless the choosers may use a host. Returns `true` if their rights don't count: a workflow above has checked
-    /// whoever chose this host, or a cleanup returns to it.
+    /// Returns the known hosts that users with the right to them have chosen for the workflows above.
+    fn accepted(&self) -> HashSet<String> {
+        let has_choosers = self.execution.marks.as_ref().is_some_and(|marks| marks.has_limited_chooser());
+        let lists = self.above.iter().flat_map(|selection| selection.lists.values());
+        let chosen = lists.filter(|list| has_choosers && !list.is_fixed).flat_map(HostList::registered);
+        chosen.filter(|name| self.known.contains_key(*name)).map(str::to_owned).collect()
+    }
+
+    /// Fails unless the choosers may use a host. Returns `true` if their rights don't count, because a cleanup returns to it.
     async fn check_choosers(&mut self, host: &Host, choosers: &Choosers) -> Result<bool> {
-        if self.accepted.contains(&host.name) || self.earlier.have_used(&host.name).await? {
+        if self.earlier.have_used(&host.name).await? {
             return Ok(true);
         }
         for (user, is_computed) in choosers {

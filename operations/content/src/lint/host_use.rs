@@ -1,0 +1,28 @@
+//! The part of a workflow's definition that decides whether it may use registered hosts.
+
+use domain::{Result, Services};
+use expr::workflow::each_text;
+use expr::workflow::steps::is_template;
+use model::host::selector::has_selector;
+use model::{Action, WorkflowLanguage};
+use workflow::steps::{Body, Step, Steps};
+
+use super::workflows;
+
+/// Returns the actions of a workflow's tasks. Returns `None` if they aren't known, or if a step itself may select hosts.
+pub async fn task_actions_without_hosts(services: &Services, action: &Action) -> Result<Option<Vec<String>>> {
+    let found = workflows::of_action_with(services, action, |language, _| language).await?;
+    // Mistral's own actions, such as `std.ssh`, aren't among the calls.
+    let found = found.filter(|(workflow, language)| {
+        *language != WorkflowLanguage::Mistral && !workflow.steps.iter().flat_map(Steps::all).any(may_select_hosts)
+    });
+    Ok(found.map(|(workflow, _)| workflow.calls.into_iter().map(|call| call.action).collect()))
+}
+
+fn may_select_hosts(step: &Step) -> bool {
+    let mut may_select = matches!(&step.body, Body::Run { fields, .. } if fields.contains_key("host"));
+    if let Some(items) = &step.for_each {
+        each_text(items, &mut |text| may_select |= is_template(text) || has_selector(text));
+    }
+    may_select
+}
