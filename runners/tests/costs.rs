@@ -8,7 +8,7 @@ use domain::executions::run::post_run::follow_up;
 use model::{Collection, Id, Status};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
-use store::{Batch, Document, Query, Result, Store, WriteOutcome};
+use store::{Batch, Document, Query, Result, Store, StoreExt, WriteOutcome};
 use test_services::intercept::{Intercept, Intercepted};
 use workflow_state::WorkflowState;
 
@@ -114,4 +114,18 @@ async fn executions_and_tasks_need_a_fixed_number_of_calls() {
             }
         }
     }
+}
+
+#[tokio::test]
+async fn untrusted_result_takes_no_step_of_its_own() {
+    let mut node = Node::start(true).await;
+    let workflow = node.bed.add_sequence("three", "core.noop", &json!({}), 3).await;
+    let trusted = node.count(&workflow, &json!({}), 3).await;
+    let store = &node.bed.services.store;
+    let mut pack = store.find_first::<model::Pack>(&Query::eq("ref", "test")).await.unwrap().unwrap();
+    pack.doc.rest.insert("untrusted_results".to_owned(), true.into());
+    let mut batch = Batch::new();
+    batch.update(&pack);
+    store.commit(batch).await.unwrap();
+    assert_eq!(node.count(&workflow, &json!({}), 3).await, trusted);
 }

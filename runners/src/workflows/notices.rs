@@ -5,7 +5,7 @@ use domain::executions::admit::untrusted::has_untrusted_result;
 use domain::executions::record::{marks, unfinished};
 use domain::executions::run::remote_work;
 use domain::executions::show::{failure, view};
-use domain::{Result, Services};
+use domain::{Feature, Result, Services};
 use model::execution::{HiddenFailure, PauseOrigin};
 use model::origin::Marks;
 use model::{Execution, Id, Resource as _, Status, Timestamp};
@@ -22,14 +22,17 @@ const PAGE_SIZE: u64 = 50;
 
 /// Returns the messages that tell a workflow of the status of its child execution, in order.
 pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec<Message>> {
-    let (now, mut notices) = (services.now(), Vec::new());
+    let now = services.now();
+    let mut origin = Vec::new();
     if task.status.is_completed() && has_untrusted_result(services, task).await? {
-        notices.push(message::untrusted_result(task.id, task.attempt, now));
+        origin.push(message::untrusted_result(task.id, task.attempt, now));
     }
     let marks = if task.status.is_completed() { marks::of_result(task) } else { Marks::default() };
     if !marks.is_empty() {
-        notices.push(message::result_marks(task.id, task.attempt, marks, now));
+        origin.push(message::result_marks(task.id, task.attempt, marks, now));
     }
+    let mut notices =
+        if services.supports(Feature::COMBINED_NOTICES) { Vec::new() } else { std::mem::take(&mut origin) };
     if task.remote_work.is_some() {
         Box::pin(remote_work::pass_to_workflow(services, task)).await?;
         // The result of a workflow that has succeeded doesn't name them.
@@ -46,7 +49,7 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
             notices.push(message::canceled_by_policy(task.id, policy.clone(), reason, now));
         }
     }
-    notices.push(status_message(task, obstacle::find(services, task).await?, now));
+    notices.extend(message::with_notes(origin, status_message(task, obstacle::find(services, task).await?, now)));
     Ok(notices)
 }
 

@@ -21,6 +21,8 @@ const MAX_RESULT_BYTES: usize = MAX_BODY_BYTES / 4;
 const MAX_HOST_CHARS: usize = 300;
 /// Maximum length of a reason, which may quote a parameter of any size.
 const MAX_REASON_CHARS: usize = 10_000;
+/// The start of a body that carries those of other messages.
+const NOTES_START: &str = r#"{"notes":["#;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "about", rename_all = "lowercase")]
@@ -102,6 +104,18 @@ impl MessageBody {
     pub(super) fn of(message: &Message) -> Option<Self> {
         model::resource::stored_json::parse(message.body.as_bytes()).ok()
     }
+
+    /// Returns the bodies that [`with_notes`] has put before that of a message; `None` if they can't be read.
+    pub(super) fn notes_of(message: &Message) -> Option<Vec<Self>> {
+        #[derive(Deserialize)]
+        struct Notes {
+            notes: Vec<MessageBody>,
+        }
+        if !message.body.starts_with(NOTES_START) {
+            return Some(Vec::new());
+        }
+        model::resource::stored_json::parse(message.body.as_bytes()).ok().map(|Notes { notes }| notes)
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -145,6 +159,18 @@ pub fn status_after(
     let small = result.filter(|result| result.to_string().len() <= MAX_RESULT_BYTES);
     let content = MessageBody::Status { status, result: small.map(Json::from), has_waited, obstacle };
     message(execution, attempt, &format!("status:{status}"), &content, at)
+}
+
+/// Returns one message that has the effect of an execution's notes and then of its status, so that all take one commit. Returns
+/// them as they are if that would be too large. Engines before release 0.6.0 would overlook the notes.
+pub fn with_notes(mut notes: Vec<Message>, status: Message) -> Vec<Message> {
+    let bodies = Vec::from_iter(notes.iter().map(|note| note.body.as_str())).join(",");
+    let body = status.body.strip_prefix('{').map(|fields| format!("{NOTES_START}{bodies}],{fields}"));
+    if let Some(body) = body.filter(|body| !notes.is_empty() && body.len() <= MAX_BODY_BYTES / 2) {
+        return vec![Message { body, ..status }];
+    }
+    notes.push(status);
+    notes
 }
 
 /// Reports that an execution can't be requested.

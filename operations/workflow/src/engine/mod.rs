@@ -391,7 +391,8 @@ impl Engine {
             };
             // Results may be large, so they are read again rather than copied.
             let bodies = self.read_messages(messages).await?;
-            let (before, has_several) = (Budget::mark(), bodies.len() > 1);
+            let before = Budget::mark();
+            let has_several = messages.len() > 1;
             let ((), exceeded) = Budget::observe(|| {
                 for (source, body) in bodies {
                     instance.handle_message(source, body, Env { keys: &keys, now });
@@ -426,7 +427,7 @@ impl Engine {
     async fn read_messages(&self, messages: &[InboxMessage]) -> Result<Vec<(Id, MessageBody)>> {
         let mut read = Vec::with_capacity(messages.len());
         for InboxMessage { message, .. } in messages {
-            let Some(mut body) = MessageBody::of(message) else {
+            let Some((mut body, notes)) = MessageBody::of(message).zip(MessageBody::notes_of(message)) else {
                 tracing::warn!(kind = message.kind, source = %message.source, "dropping an unreadable message");
                 continue;
             };
@@ -436,7 +437,7 @@ impl Engine {
                 let fetched = result.insert(self.host.result(message.source).await?);
                 budget::charge_stored(fetched.footprint().saturating_mul(budget::json::WORKING_COPIES))?;
             }
-            read.push((message.source, body));
+            read.extend(notes.into_iter().chain([body]).map(|body| (message.source, body)));
         }
         Ok(read)
     }
