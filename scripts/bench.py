@@ -186,6 +186,11 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
             "3 steps on 200 hosts against scripts that end with their node: # times", "{} times as long"),
         Row("the node's CPU time for these", "remote-steps", "the node's CPU time for these steps: # times", "{} times as much"),
     ]),
+    "rollout": (RESULT, [
+        Row("an item among 1,000 hosts, against one among 100", "rollout",
+            "an item of a rollout among 1000 hosts against one among 100: # times the node's CPU, # times",
+            "{} times the CPU, {} times the storage"),
+    ]),
     "cluster": (RESULT, [
         latency(NOOP.label, "cluster-latency", "cluster, POST to terminal state, noop"),
         Row("executions per second, from 48 connections", "cluster-latency", "cluster, executions/s, noop: # (", "{}"),
