@@ -50,6 +50,43 @@ SCRIPTS: dict[str, tuple[str, Json]] = {
     "directory": ("pwd", {}),
     "and-list": ("false && echo no\necho after", {}),
 }
+# What a step reads of the earlier steps `probe`, which is a loop, `facts` and `idle`. Its own items are indexes.
+READS = {
+    "status": "{{ steps.probe.status }}",
+    "index": "{{ steps.probe.results[item].stdout }} {{ steps.probe.results[-1].return_code }}",
+    "length": "{{ steps.probe.results[item + 1].status if item + 1 < steps.probe.results | length else 'last' }}",
+    "all": "{{ steps.probe.results | map(attribute='stdout') | reverse | join(',') }}",
+    "slice": "{{ (steps.probe.results[item:] + steps.probe.results[:item]) | map(attribute='stdout') | list }}",
+    "own-item": "{% for item in [1] %}{{ steps.probe.results[item].stdout }}{% endfor %}",
+    "computed-name": "{{ steps['fa' ~ 'cts'].result.stdout.get('b', 'none') }} {{ steps.facts.result.stdout.keys() | list }}",
+    "skipped": "{{ steps.idle.stdout | default('unset') }} {{ steps.idle.status }}",
+}
+
+
+def continue_with_corrected_list(node: Node) -> Observation:
+    node.call("PUT", "keys/steps_codes", {"name": "steps_codes", "value": "0 3"})
+    failed = node.run("new.listed")
+    node.call("PUT", "keys/steps_codes", {"name": "steps_codes", "value": "0 00"})
+    return outcome(node.wait(node.call("POST", f"executions/{failed['id']}/re_run", {"failed_only": True})["id"]))
+
+
+def reading_earlier_steps() -> Iterator[Usage]:
+    earlier = [
+        {"name": "probe", "for_each": ["a", "b"], "env": {"V": "{{ item }}"}, "run": 'echo "$V"'},
+        {"name": "facts", "action": "core.local", "input": {"cmd": """echo '{"a": 1}'"""}},
+        {"name": "idle", "if": False, "run": "true"},
+    ]
+    for name, template in READS.items():
+        for place in ("loop", "nested"):
+            ref = f"new.{identifier('steps_read', place, name)}"
+            note = {"env": {"V": template}, "run": f'echo "$V" >>/tmp/{ref}'}
+            each = {"name": "each", "for_each": [0, 1]} | (note if place == "loop" else {"steps": [{"name": "note"} | note]})
+            files = steps(ref, {}, *earlier, each, {"name": "show", "run": f"cat /tmp/{ref}"})
+            yield Usage(f"steps/read/{place}/{name}", PLAIN, run(ref), files, SINCE)
+    codes = "{{ st2kv('system.steps_codes').split() }}"
+    listed = {"name": "each", "for_each": codes, "env": {"V": "{{ item }}"}, "run": 'echo "code $V"; exit "$V"'}
+    files = steps("new.listed", {}, listed, output={"out": "{{ steps.each.results | map(attribute='stdout') | list }}"})
+    yield Usage("steps/re-run/corrected-list", PLAIN, continue_with_corrected_list, files, SINCE)
 
 
 def decide(ref: str, decision: str, ends: str) -> Observer:
@@ -104,3 +141,4 @@ def usages() -> Iterator[Usage]:
     yield Usage("steps/approve/rejected", PLAIN, decide("new.asking", "reject", "failed"), asking, SINCE)
     count, check = {"name": "count", "run": "echo once >>/tmp/count"}, {"name": "check", "run": "cat /tmp/repaired /tmp/count"}
     yield Usage("steps/re-run/failed-only", PLAIN, continue_after_repair, steps("new.repaired", {}, count, check), SINCE)
+    yield from reading_earlier_steps()
