@@ -446,7 +446,12 @@ impl WorkflowHost for NodeHost {
             if cancels_parent(&execution) {
                 self.notify_parent(&execution, report.at).await?;
             }
-            let execution = self.record_origin(execution, report).await?;
+            let mut execution = self.record_origin(execution, report).await?;
+            if report.is_steps {
+                execution = Box::pin(executions::record::hosts::keep_reached(&self.services, execution))
+                    .await
+                    .map_err(failed)?;
+            }
             return self.end(execution, status, report.result.clone().unwrap_or_default()).await;
         }
         let before = execution.status;

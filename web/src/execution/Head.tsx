@@ -71,7 +71,7 @@ export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
             Pool <b>{raw.pool}</b>
           </span>
         )}
-        {raw.hosts && <HostLinks label="On" hosts={raw.hosts} />}
+        {raw.hosts && <HostLinks label={row.isWorkflow ? "For" : "On"} hosts={raw.hosts} />}
         {raw.skipped_hosts && <HostLinks label="Skipped (out of service):" hosts={raw.skipped_hosts} />}
         {raw.hosts && raw.approved_by && (
           <span>

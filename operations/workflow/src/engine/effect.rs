@@ -39,6 +39,7 @@ impl Effect {
             revision: 0,
             is_untrusted: false,
             marks: Marks::default(),
+            is_steps: false,
         })
     }
 }
@@ -231,6 +232,9 @@ pub struct StatusReport {
     /// Set if the result may contain untrusted text.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_untrusted: bool,
+    /// Set with the result of a list of steps.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_steps: bool,
     /// The marks of the result.
     #[serde(default, skip_serializing_if = "Marks::is_empty")]
     pub marks: Marks,

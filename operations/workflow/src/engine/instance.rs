@@ -25,6 +25,10 @@ pub trait WorkflowInstance: Debug + Send + Sync {
 
     fn status(&self) -> Status;
 
+    fn is_steps(&self) -> bool {
+        false
+    }
+
     fn has_begun_cleanup(&self) -> bool {
         false
     }
@@ -86,6 +90,7 @@ pub fn changes(instance: &mut dyn WorkflowInstance, rev: u64, now: Timestamp) ->
         {
             let origin = instance.result_origin();
             report.is_untrusted = origin.is_untrusted;
+            report.is_steps = instance.is_steps();
             report.marks = origin.marks.bounded(None);
         }
     }

@@ -1,6 +1,7 @@
 //! Records the hosts on which executions act. Their names are stored in clear, so secret ones are left out.
 //!
-//! Admission records those that the parameters name, which costs no write. An attempt adds those that only it knows.
+//! Admission records those that the parameters name, which costs no write. An attempt adds those that only it knows. When
+//! a list of steps ends, it keeps those that its tasks have reached.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,8 +10,9 @@ use model::execution::hosts::{Hosts, LABEL_SEPARATOR, host_key, host_names};
 use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::host::selection::HostSelection;
 use model::schema::{item_schema, mask, property_schemas};
-use model::{Execution, Object, has_text};
+use model::{Execution, Object, Versioned, has_text};
 use serde_json::Value;
+use store::{Query, StoreExt};
 
 use super::update::{require_attempt, update};
 use crate::secrets::declared::can_mark;
@@ -107,6 +109,37 @@ pub async fn record(services: &Services, claimed: &Execution, texts: &[String], 
         Ok(execution.hosts != known)
     });
     added.await.map(drop)
+}
+
+/// Removes from a workflow that is ending the hosts on which no task has started, at any depth.
+pub async fn keep_reached(services: &Services, workflow: Versioned<Execution>) -> Result<Versioned<Execution>> {
+    let mut unreached =
+        BTreeSet::from_iter(workflow.hosts.iter().flat_map(|hosts| hosts.names()).map(|name| host_key(name)));
+    let mut parents = vec![workflow.id];
+    while let Some(parent) = parents.pop().filter(|_| !unreached.is_empty()) {
+        let before = budget::Budget::mark();
+        let mut after = None;
+        while let Some(tasks) = services.store.next_page::<Execution>(Query::eq("parent", parent), &mut after).await? {
+            for task in tasks.into_iter().filter(|task| task.attempt > 0) {
+                for name in task.hosts.iter().flat_map(|hosts| hosts.names()) {
+                    unreached.remove(&host_key(name));
+                }
+                parents.extend(task.action_is_workflow.then_some(task.id));
+            }
+            before.refund();
+        }
+    }
+    if unreached.is_empty() {
+        return Ok(workflow);
+    }
+    let narrowed = update(services, workflow.id, |execution, _| {
+        let known = execution.hosts.take();
+        let mut hosts = known.as_deref().cloned().unwrap_or_default();
+        hosts.retain(|name| !unreached.contains(&host_key(name)));
+        execution.hosts = (!hosts.names().is_empty()).then(|| Arc::new(hosts));
+        Ok(execution.hosts != known)
+    });
+    narrowed.await.map(Arc::unwrap_or_clone)
 }
 
 /// Gives an execution its registered hosts.

@@ -142,6 +142,10 @@ impl WorkflowInstance for OrquestaInstance {
         Object::from_iter([("st2".to_owned(), st2.into())])
     }
 
+    fn is_steps(&self) -> bool {
+        self.conductor.program().definition.steps.is_some()
+    }
+
     fn result_origin(&self) -> Origin {
         self.conductor.result_origin()
     }
