@@ -70,6 +70,10 @@ async fn manifest_is_planned_applied_repaired_and_pruned() -> Result<()> {
     project.apply(&full, &[], 1, &["7 to add, 1 to change", "--yes"]);
     project.apply(&full.replace("{{ st2kv.system.token }}", "hunter2"), &["--yes"], 1, &["shop.token is a secret"]);
     project.apply(&full.replace("ana: [clerk]", "ana: [clark]"), &["--yes"], 1, &["\"clark\" doesn't exist"]);
+    let huge = "n".repeat(10_000);
+    for manifest in ["hosts: {? NAME : {}}", "configs: {? -NAME : {}}", "? NAME\n: 1"] {
+        project.apply(&manifest.replace("NAME", &huge), &["--yes"], 1, &["n…n"]);
+    }
     project.apply("packs: [{source: ./shop}, {source: ./shop}]", &["--yes"], 1, &["twice"]);
     project.apply(&full.replace("pack:shop", "pack:shpo"), &["--dry-run"], 0, &["clerk has a grant on pack:shpo"]);
     let misleading = "roles: [{name: r, permission_grants: [{permission_types: [inquiry_view]}, \

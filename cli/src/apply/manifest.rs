@@ -100,7 +100,8 @@ fn parse(document: Value) -> std::result::Result<Manifest, String> {
     };
     // A section whose entries are all commented out is null.
     sections.retain(|_, section| !section.is_null());
-    model::input::read(&Value::Object(sections)).map_err(|error| error.to_string())
+    model::input::read(&Value::Object(sections))
+        .map_err(|error| model::shorten::message(&error.to_string()).into_owned())
 }
 
 #[cfg(test)]

@@ -31,7 +31,8 @@ fn assign_to_team(ctx: &RequestContext, manifest: &mut Manifest) -> Result<Strin
 }
 
 async fn start(ctx: &RequestContext, dry_run: bool) -> Result<Response<ApplyRun>> {
-    let mut input: ApplyInput = model::input::read(&ctx.parsed_body()?).map_err(ApiError::bad_request)?;
+    let mut input: ApplyInput = model::input::read(&ctx.parsed_body()?)
+        .map_err(|error| ApiError::bad_request(model::shorten::message(&error.to_string())))?;
     let team = if ctx.identity.is_admin() { None } else { Some(assign_to_team(ctx, &mut input.manifest)?) };
     ctx.audit.set_resource(input.manifest.name());
     let id = ctx.derived_id.unwrap_or_else(|| Id::fresh(ctx.services().now()));

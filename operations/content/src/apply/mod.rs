@@ -16,7 +16,7 @@ use std::time::Duration;
 use api::apply::ApplyInput;
 use domain::{DomainError, Feature, Result, Services};
 use model::pack::apply::ApplyStatus;
-use model::{ApplyRun, Id, Versioned};
+use model::{ApplyRun, Id, Versioned, shorten};
 use serde_json::json;
 use store::{Query, StoreExt};
 pub use worker::run_worker;
@@ -47,7 +47,8 @@ pub async fn enqueue(services: &Services, new: NewRun) -> Result<ApplyRun> {
     if team.is_some() || !input.manifest.teams.is_empty() {
         services.require(Feature::TEAMS)?;
     }
-    validation::check(&input).map_err(DomainError::invalid)?;
+    validation::check(&input)
+        .map_err(|error| DomainError::Invalid(shorten::message(&error.to_string()).into_owned()))?;
     if services.store.count_all::<ApplyRun>(&with_status(ApplyStatus::Queued)).await? >= MAX_QUEUED_RUNS {
         let text = format!("{MAX_QUEUED_RUNS} runs are already queued. Try again later.");
         return Err(DomainError::Conflict { text, existing: None });

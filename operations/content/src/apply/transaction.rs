@@ -10,7 +10,7 @@ use domain::storage::lease::Lease;
 use domain::{DomainError, Result, Services};
 use futures::future::BoxFuture;
 use model::pack::apply::{ApplyStatus, Journal, PackStep};
-use model::{AppliedManifest, ApplyRun, AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Id};
+use model::{AppliedManifest, ApplyRun, AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Id, shorten};
 use serde_json::Value;
 use store::{Batch, StoreExt};
 use tokio_util::sync::CancellationToken;
@@ -26,6 +26,8 @@ use crate::registration::switches;
 use crate::revisions::activation;
 
 const INTERRUPTED: &str = "The run was interrupted, because its node stopped or lost its connection to the store.";
+/// A longer line of an error repeats a huge name or value of the manifest.
+const MAX_ERROR_LINE_BYTES: usize = 4 << 10;
 
 pub struct Transaction<'a> {
     pub context: &'a InstallContext,
@@ -45,7 +47,7 @@ impl Transaction<'_> {
             if let Some(request) = request
                 && let Err(failure) = self.start(request).await
             {
-                error = failure.to_string();
+                error = without_huge_lines(&failure.to_string());
             }
             loop {
                 let ApplyRun { status, journal, .. } = self.lease.document().await;
@@ -214,6 +216,11 @@ fn add_warnings(run: &mut ApplyRun, warnings: Vec<String>) {
     if let Some(plan) = &mut run.plan {
         plan.warnings.extend(warnings);
     }
+}
+
+fn without_huge_lines(error: &str) -> String {
+    let bounded = |line| if str::len(line) > MAX_ERROR_LINE_BYTES { shorten::message(line) } else { line.into() };
+    Vec::from_iter(error.lines().map(bounded)).join("\n")
 }
 
 fn is_transient(error: &DomainError) -> bool {

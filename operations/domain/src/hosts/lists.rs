@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use model::execution::hosts::{LABEL_SEPARATOR, MAX_HOSTS};
 use model::host::selector::{HostItem, Selector};
+use model::shorten;
 
 /// Maximum number of groups in one list.
 const MAX_GROUPS: usize = 200;
@@ -29,9 +30,11 @@ pub fn expand(list: &str, groups: &Groups) -> Result<Vec<String>, String> {
     for item in HostItem::split(list) {
         let items = match item {
             HostItem::Plain(text) if text.starts_with(['-', '!']) => {
+                let text = shorten::name(text);
                 return Err(format!("{text:?} isn't a host. To leave one out, write -host:NAME."));
             }
             HostItem::Plain(text) if is_misspelled(item) => {
+                let text = shorten::name(text);
                 return Err(format!(
                     "{text:?} isn't a selector. Write host:NAME or group:NAME, with commas between them."
                 ));
