@@ -13,6 +13,9 @@ const TIMEOUT: &str = "timeout";
 
 pub(super) async fn complete(services: &Services, task: &mut Task<'_>, step: &StepRequest) -> Result<()> {
     task.is_rendered = true;
+    for group in &step.groups {
+        domain::hosts::require_members(services, group).await?;
+    }
     let Some(stored) = &step.action else { return pass_timeout(services, task, step).await };
     let current = current_script(services, task, step).await?;
     let action = match (stored, &current) {

@@ -41,11 +41,23 @@ pub async fn in_group(services: &Services, group: &str) -> Result<HostsByName> {
     find(services, Query::filter(Condition::Has("groups", group.to_owned()))).await
 }
 
+async fn has_members(services: &Services, group: &str) -> Result<bool> {
+    let members = Query::filter(Condition::Has("groups", group.to_owned()));
+    Ok(services.store.find_first::<Host>(&members).await?.is_some())
+}
+
+pub async fn require_members(services: &Services, group: &str) -> Result<()> {
+    if has_members(services, group).await? { Ok(()) } else { Err(empty_group(group)) }
+}
+
+pub(crate) fn empty_group(group: &str) -> DomainError {
+    DomainError::Invalid(format!("No host is in group \"{group}\". `st2 host list` shows the hosts with their groups."))
+}
+
 /// Returns `true` if a list names a registered host, or a group that has one.
 pub async fn is_any_known(services: &Services, list: &str) -> Result<bool> {
     for group in lists::groups_in(list).map_err(DomainError::Invalid)? {
-        let members = Query::filter(Condition::Has("groups", group.to_owned()));
-        if services.store.find_first::<Host>(&members).await?.is_some() {
+        if has_members(services, group).await? {
             return Ok(true);
         }
     }

@@ -1,7 +1,7 @@
 //! The actions that run scripts and nested lists. Each is made for its execution, from the workflow's stored definition, so
 //! it needs no registration, can't be called by anything else, and lasts as long as the run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::host::selector::{HostItem, Selector};
 use model::origin::MarksByName;
@@ -24,6 +24,9 @@ pub struct StepRequest {
     pub timeout: Option<u64>,
     /// Path of the workflow in its pack, once the step is requested; `None` for a draft.
     pub file: Option<String>,
+    /// For an approval: the groups without which a later step is sure to fail.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub groups: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

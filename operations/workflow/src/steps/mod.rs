@@ -4,6 +4,8 @@
 //! [`StepTask`] for what Orquesta's syntax can't say. Scripts and nested lists become [actions of their own](StepAction).
 
 mod action;
+mod hosts;
+mod other_tools;
 mod references;
 mod syntax;
 #[cfg(test)]
@@ -15,6 +17,7 @@ use pycompat::yaml::Outline;
 use serde_json::Value;
 
 pub use self::action::{NESTED_ACTION, SCRIPT_ACTION, StepAction, StepRequest, script_fields};
+pub use self::other_tools::{GITHUB_EXPRESSION_ADVICE, github_expressions};
 pub use self::syntax::{Body, Step, Steps};
 pub use self::translation::{StepTask, StepsOrigin};
 
@@ -61,6 +64,11 @@ impl StepsFile {
     pub(crate) fn read(fields: Object) -> Self {
         let (steps, mut faults) = syntax::read(&fields);
         references::check(&steps, &mut faults);
+        for (path, _) in github_expressions(&fields) {
+            if let Some(fault) = faults.iter_mut().take(MAX_FAULTS).find(|fault| fault.path == path) {
+                fault.message = format!("{} {GITHUB_EXPRESSION_ADVICE}", fault.message);
+            }
+        }
         if let Some(next) = faults.get_mut(MAX_FAULTS) {
             next.message = format!("Only the first {MAX_FAULTS} mistakes are listed. This is the place of the next.");
         }

@@ -7,6 +7,7 @@ use expr::workflow::steps::{is_template, single_expression};
 use model::{Object, shorten, suggest};
 use serde_json::Value;
 
+use super::other_tools::{self, Level};
 use super::{FIELDS, Fault, is_full};
 use crate::orquesta::spec::quantities::{self, Batches, Expected, ItemCount};
 use crate::orquesta::{COMMANDS, CleanupSection};
@@ -16,11 +17,15 @@ const SCRIPT_KEYS: [&str; 5] = ["host", "sudo", "env", "files", "input"];
 const CONTROL_KEYS: [&str; 6] = ["for_each", "batch", "max_failures", "retry", "timeout", "allow_failure"];
 const LOGIN_KEYS: [&str; 4] = ["private_key", "password", "passphrase", "sudo_password"];
 const MAX_STEPS: usize = 1_000;
-const APPROVAL_ACTION: &str = "core.approve";
+pub(super) const APPROVAL_ACTION: &str = "core.approve";
 
 #[derive(Debug, Clone, Default)]
 pub struct Steps {
     pub parameters: Vec<String>,
+    /// The parameters whose texts are lists of hosts.
+    pub host_lists: Vec<String>,
+    /// Those, and the arrays of hosts.
+    pub host_parameters: Vec<String>,
     pub main: Vec<Step>,
     /// The sections that have steps, in order.
     pub cleanup: Vec<(CleanupSection, Vec<Step>)>,
@@ -110,8 +115,14 @@ pub(super) fn read(file: &Object) -> (Steps, Vec<Fault>) {
     let mut reader = Reader::default();
     let of_action = api::definitions::ACTION["properties"].as_object().into_iter().flat_map(Object::keys);
     let of_action = of_action.map(String::as_str).filter(|key| !matches!(*key, "runner_type" | "entry_point"));
-    reader.check_keys(file, "", &Vec::from_iter(of_action.chain(FIELDS)));
-    let parameters = Vec::from_iter(reader.mapping(file, "", "parameters").into_iter().map(|(name, _)| name));
+    reader.check_keys(file, "", Level::File, &Vec::from_iter(of_action.chain(FIELDS)));
+    let schemas = reader.mapping(file, "", "parameters");
+    let parameters = Vec::from_iter(schemas.keys().cloned());
+    let names_of = |is_wanted: fn(&Value) -> bool| {
+        Vec::from_iter(schemas.iter().filter(|(_, schema)| is_wanted(schema)).map(|(name, _)| name.clone()))
+    };
+    let host_lists = names_of(|schema| schema["format"] == "host" && schema["type"] != "array");
+    let host_parameters = names_of(|schema| schema["format"] == "host" || schema["items"]["format"] == "host");
     for name in parameters.iter().filter(|name| matches!(name.as_str(), "steps" | "item" | "notify")) {
         reader.fault("parameters", name, format!("\"{name}\" is reserved. Give the parameter another name."));
     }
@@ -120,7 +131,7 @@ pub(super) fn read(file: &Object) -> (Steps, Vec<Fault>) {
     let cleanup = sections.map(|section| (section, reader.list(file, "", section.key()))).collect();
     let timeout = reader.constant(file, "", "timeout", quantities::timeout);
     let output = reader.mapping(file, "", "output");
-    (Steps { parameters, main, cleanup, timeout, output }, reader.faults)
+    (Steps { parameters, host_lists, host_parameters, main, cleanup, timeout, output }, reader.faults)
 }
 
 /// Each method gets a mapping, its path, and the key that it reads.
@@ -146,21 +157,6 @@ fn boolean(value: &Value) -> Result<bool, Expected> {
     value.as_bool().ok_or("true or false")
 }
 
-/// Says what replaces a key that other tools have.
-fn advice(key: &str) -> Option<&'static str> {
-    Some(match key {
-        "hosts" => " For several hosts, list them in for_each, and set host: \"{{ item }}\".",
-        "when" => " Did you mean \"if\"?",
-        "with" | "with_items" | "loop" => " Use \"for_each\" for a list, and \"input\" for an action's parameters.",
-        "cmd" | "command" | "script" | "shell" => " Did you mean \"run\"?",
-        "cwd" | "working-directory" => " Use cd in the script.",
-        "user" | "username" | "port" => " Write the host as USER@HOST:PORT.",
-        "ignore_errors" | "continue-on-error" => " Did you mean \"allow_failure\"?",
-        "runner_type" | "entry_point" => " A file with steps doesn't need it.",
-        _ => return None,
-    })
-}
-
 impl Reader {
     fn fault(&mut self, path: &str, key: &str, message: impl Into<String>) {
         if !is_full(&self.faults) {
@@ -168,13 +164,15 @@ impl Reader {
         }
     }
 
-    fn check_keys(&mut self, fields: &Object, path: &str, known: &[&str]) {
+    fn check_keys(&mut self, fields: &Object, path: &str, level: Level, known: &[&str]) {
         for key in fields.keys().filter(|key| !known.contains(&key.as_str())) {
             if is_full(&self.faults) {
                 return;
             }
-            let hint = advice(key).map_or_else(|| suggest::hint(key, known), str::to_owned);
-            self.fault(path, key, format!("Unknown field \"{}\".{hint}", shorten::name(key)));
+            let written = other_tools::written(key);
+            let hint = other_tools::advice(written, level)
+                .map_or_else(|| suggest::hint(key, known), |advice| format!(" {advice}"));
+            self.fault(path, key, format!("Unknown field \"{}\".{hint}", shorten::name(written)));
         }
     }
 
@@ -228,7 +226,7 @@ impl Reader {
             self.faults.push(Fault::new(&path, None, "A step must be a mapping with a name."));
             return None;
         };
-        self.check_keys(fields, &path, &step_keys());
+        self.check_keys(fields, &path, Level::Step, &step_keys());
         for key in ["batch", "max_failures"]
             .into_iter()
             .filter(|key| fields.contains_key(*key) && !fields.contains_key("for_each"))
@@ -277,7 +275,7 @@ impl Reader {
             with_count(value).ok_or("a mapping such as {count: 3, delay: 10s}")
         })?;
         let path = below(path, "retry");
-        self.check_keys(&retry, &path, &["count", "delay"]);
+        self.check_keys(&retry, &path, Level::Inner, &["count", "delay"]);
         self.computed(&retry, &path, "count", |count| count.as_u64().ok_or("a whole number"));
         self.computed(&retry, &path, "delay", |delay| {
             quantities::delay(delay).filter(|delay| *delay >= 0).ok_or("a number of seconds or a duration such as 2m")
@@ -357,6 +355,7 @@ impl Reader {
         self.check_keys(
             &input,
             &below(path, "input"),
+            Level::Inner,
             if step.contains_key("host") { &LOGIN_KEYS } else { &["sudo_password"] },
         );
         let given =

@@ -18,6 +18,14 @@ fn each_mistake_is_reported_once_at_its_line() {
     for (step, expected) in [
         ("{name: b, run: x, tiemout: 1}", r#"Did you mean "timeout"?"#),
         ("{name: b, run: x, hosts: [a]}", "list them in for_each"),
+        ("{name: b, run: x, parallel: true}", r#""for_each" and "batch""#),
+        ("{name: b, run: x, sleep: 3}", "core.wait"),
+        ("{name: b, run: x, until: ready}", "retry: {count"),
+        ("{name: b, run: x, retry: {count: 3, until: ready}}", "until it succeeds"),
+        ("{name: b, run: x, on_failure: []}", r#"beside "steps""#),
+        ("{name: b, run: x, on: web1}", r#""on". Did you mean "host"?"#),
+        ("{name: b, run: x, if: '${{ hosts }}'}", "not ${{ name }}"),
+        ("{name: b, run: x, env: {A: '${{ secrets.A }}'}}", "not ${{ name }}"),
         ("{name: b, run: x, host: 'a,b'}", "must be one host"),
         ("{name: b, run: x, host: }", "must be one host"),
         ("{name: first, run: x}", "also named"),
@@ -47,6 +55,32 @@ fn each_mistake_is_reported_once_at_its_line() {
             found.starts_with("a.yaml:5: ") && found.contains(expected) && found.lines().count() == 1,
             "{step}: {found}"
         );
+    }
+}
+
+#[test]
+fn triggers_are_referred_to_rules() {
+    let found = faults_in("name: a\non: push\nschedule: daily\nsteps: [{name: a, run: x}]");
+    assert!(found.starts_with(r#"a.yaml:2: Unknown field "on". A rule starts"#), "{found}");
+    assert!(found.contains("a.yaml:3: ") && found.ends_with("core.st2.CronTimer."), "{found}");
+}
+
+#[test]
+fn faults_are_limited_in_number_and_length() {
+    let each = |line: fn(usize) -> String| (0..500).map(line).collect::<String>();
+    for text in [
+        format!("steps: [{{name: a, run: x}}]\n{}", each(|n| format!("key{n}: 1\n"))),
+        format!("steps: [{{name: a, run: x}}]\noutput:\n{}", each(|n| format!("  a{n}: '{{{{ b{n} }}}}'\n"))),
+    ] {
+        let found = faults_in(&text);
+        assert!(found.lines().count() == 101 && found.contains("Only the first 100 mistakes"), "{found}");
+    }
+    let name = "n".repeat(50_000);
+    for step in
+        [format!("{{name: b, run: x, ? {name} : 1}}"), format!("{{name: b, run: x, env: {{A: '{{{{ {name} }}}}'}}}}")]
+    {
+        let found = faults(&step);
+        assert!(found.len() < 600 && found.contains("n…n"), "{found}");
     }
 }
 

@@ -20,6 +20,9 @@ pub struct StepsOrigin {
     pub file: Option<String>,
     /// Set for a nested list. Its inputs are the `parameters`, `item`, `steps` and `outcome` that it reads from outside.
     pub is_nested: bool,
+    /// The parameters whose texts are lists of hosts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub host_lists: Vec<String>,
     /// Set if a nested list may get single entries of an earlier step's `results`, which release 0.5.0 can't read.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_sparse_lists: bool,
@@ -49,7 +52,7 @@ impl Steps {
         let tasks = Object::from_iter(self.lists().flat_map(|(_, steps)| translator.tasks(steps, None)));
         let output = Vec::from_iter(self.output.iter().map(|(name, value)| json!({ name: value })));
         let mut root = json!({
-            StepsOrigin::FIELD: StepsOrigin::default(),
+            StepsOrigin::FIELD: StepsOrigin { host_lists: self.host_lists.clone(), ..StepsOrigin::default() },
             "input": self.parameters,
             "timeout": self.timeout.map(seconds),
             "tasks": tasks,
@@ -110,7 +113,8 @@ impl Translator<'_> {
             Body::Run { fields, .. } => (SCRIPT_ACTION, fields.clone().into(), script_action(step)),
             Body::Action { reference, input, .. } => (reference.as_str(), input.clone(), None),
             Body::Steps(nested) => {
-                let origin = StepsOrigin { is_nested: true, ..StepsOrigin::default() };
+                let origin =
+                    StepsOrigin { is_nested: true, host_lists: self.file.host_lists.clone(), ..StepsOrigin::default() };
                 let definition = json!({StepsOrigin::FIELD: origin, "tasks": self.tasks(nested, step.timeout)});
                 (
                     NESTED_ACTION,
@@ -126,7 +130,12 @@ impl Translator<'_> {
             for_each: step.for_each.clone(),
             has_item_as_host: std::iter::once(step).chain(step.nested()).any(has_item_as_host),
             allows_failure: step.allows_failure,
-            request: StepRequest { action, timeout: step.timeout.or(limit).map(seconds), file: None },
+            request: StepRequest {
+                action,
+                timeout: step.timeout.or(limit).map(seconds),
+                file: None,
+                groups: self.file.groups_after_approval(step),
+            },
         };
         let mut task = json!({"action": name, "input": input, "timeout": step.timeout.map(seconds), "step": own});
         if let Some(list) = &step.for_each {

@@ -6,6 +6,7 @@ mod locks;
 mod openssh_10;
 mod origins;
 mod sources;
+mod steps;
 mod waiting;
 
 use anyhow::{Context, Result};

@@ -173,6 +173,10 @@ impl Tasks for Conductor {
         self.step_variable(name)
     }
 
+    fn host_lists(&self) -> &[String] {
+        self.program.definition.steps.as_ref().map_or(&[], |origin| &origin.host_lists)
+    }
+
     fn steps(&self, only: Option<&[String]>) -> Json {
         self.step_records(only)
     }

@@ -83,8 +83,10 @@ impl HostRequest {
         execution: &Execution,
         secrets: &SecretTexts,
     ) -> Result<HostSelection> {
-        let has_hosts = services.catalog.hosts().await?.has_hosts;
-        let written = WrittenHosts::read(services, plan, execution, has_hosts.then_some(&self.settings)).await?;
+        let expects_selectors =
+            plan.action.capabilities().program == Program::Steps || services.catalog.hosts().await?.has_hosts;
+        let written =
+            WrittenHosts::read(services, plan, execution, expects_selectors.then_some(&self.settings)).await?;
         let purpose = execution.purpose.unwrap_or(model::execution::Purpose::Main);
         checks::require_plain_in_service(services, execution, purpose, &written).await?;
         let mut selection = HostSelection::default();
@@ -100,7 +102,7 @@ impl HostRequest {
                 users.extend(choosers(&list.marks).into_keys());
                 checks::require_lock_use(services, execution, &users, name, &host).await?;
             }
-            let has_typo = has_hosts && HostItem::split(&list.text).any(crate::hosts::lists::is_misspelled);
+            let has_typo = expects_selectors && HostItem::split(&list.text).any(crate::hosts::lists::is_misspelled);
             if plan.takes_selectors(name)
                 && (has_selector(&list.text) || has_typo)
                 && !is_label(services, plan, execution, &list.text).await?
@@ -149,15 +151,13 @@ impl HostRequest {
 /// Returns `true` if a workflow's list only looks like selectors, and means what the workflow makes of it. Steps and the
 /// lock policy are as new as selectors, so an unknown name is a mistake there.
 async fn is_label(services: &Services, plan: &Plan, execution: &Execution, list: &str) -> Result<bool> {
-    if !plan.is_workflow() {
+    if !plan.is_workflow() || plan.action.capabilities().program == Program::Steps {
         return Ok(false);
     }
     if !services.catalog.hosts().await?.has_hosts {
         return Ok(true);
     }
-    let expects_selectors =
-        plan.action.capabilities().program == Program::Steps || host_locks::is_locking(services, execution).await?;
-    Ok(!expects_selectors && !crate::hosts::is_any_known(services, list).await?)
+    Ok(!host_locks::is_locking(services, execution).await? && !crate::hosts::is_any_known(services, list).await?)
 }
 
 /// Returns `true` if the action's author has chosen all hosts of a list.

@@ -150,10 +150,12 @@ impl<'a> Resolver<'a> {
             }
         };
         if members.is_empty() {
-            return Err(DomainError::Invalid(match self.approved {
-                Some(_) => format!("Group \"{group}\" had no hosts when the approval was requested."),
-                None => format!("No host is in group \"{group}\". `st2 host list` shows the hosts with their groups."),
-            }));
+            return Err(match self.approved {
+                Some(_) => {
+                    DomainError::Invalid(format!("Group \"{group}\" had no hosts when the approval was requested."))
+                }
+                None => hosts::empty_group(group),
+            });
         }
         self.selection.groups.insert(group.to_owned(), members);
         Ok(())
