@@ -121,6 +121,19 @@ fn hints_are_shown_and_fail_nothing() -> Result<()> {
 }
 
 #[test]
+fn steps_that_would_miss_their_items_or_values_are_reported() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let expected = unpack("loops.txt", dir.path())?;
+    let (is_valid, text) = validate(dir.path(), &[]);
+    for [start, end, part] in &expected {
+        let is_it = |line: &str| line.starts_with(start) && line.ends_with(end) && line.contains(part);
+        assert!(text.lines().any(is_it), "no {start}{part} {end} in:\n{text}");
+    }
+    assert!(is_valid && text.matches("actions/roll.yaml:").count() == expected.len(), "{text}");
+    Ok(())
+}
+
+#[test]
 fn bundled_packs_have_no_findings() -> Result<()> {
     for pack in bundled_packs() {
         let report: Value = serde_json::from_str(&validate(&pack, &["--format", "json"]).1)?;

@@ -54,6 +54,8 @@ pub enum Code {
     BlockedCleanup,
     MissingLimit,
     SharedPath,
+    UnusedItem,
+    ForeignSyntax,
     UnusedWebhook,
     PlaintextSecret,
     UndecryptedKey,

@@ -8,6 +8,7 @@ mod config_keys;
 mod failures;
 mod inquiries;
 mod jinja_names;
+mod loops;
 mod mistral;
 mod orquesta;
 mod shared_paths;
@@ -198,20 +199,23 @@ impl Workflow {
     }
 }
 
-/// Returns the likely mistakes in an Orquesta definition that don't keep it from starting. Blocks.
+/// Returns the likely mistakes in steps or an Orquesta definition that don't keep it from starting. Blocks.
 pub fn workflow_warnings(text: &str, behavior: PackBehavior) -> Vec<WorkflowFault> {
     budget::wait::compute_blocking(|| {
-        let document = match pycompat::yaml::load(text).map(|document| Source::read(document, None)) {
-            Ok(Source::Orquesta(document)) => Some(document),
-            Ok(Source::Steps(_) | Source::Chain(_) | Source::Mistral(_)) | Err(_) => None,
-        };
         let mut findings = Findings::default();
         findings.bounded(&Place::default(), |findings| {
-            let Some(workflow) = document.and_then(|document| orquesta::review(&document, behavior, findings)) else {
-                return;
-            };
-            let texts = workflow.inputs.iter().filter(|(_, default)| !default.is_number() && !default.is_boolean());
-            shell::check_inputs(&workflow, texts.map(|(name, _)| name.clone()).collect(), findings);
+            match pycompat::yaml::load(text).map(|document| Source::read(document, None)) {
+                Ok(Source::Steps(file)) if file.faults.is_empty() => {
+                    drop(steps::read(*file, &Place::default(), findings))
+                }
+                Ok(Source::Orquesta(document)) => {
+                    let Some(workflow) = orquesta::review(&document, behavior, findings) else { return };
+                    let texts =
+                        workflow.inputs.iter().filter(|(_, default)| !default.is_number() && !default.is_boolean());
+                    shell::check_inputs(&workflow, texts.map(|(name, _)| name.clone()).collect(), findings);
+                }
+                Ok(Source::Steps(_) | Source::Chain(_) | Source::Mistral(_)) | Err(_) => {}
+            }
         });
         let outline = Outline::new(text);
         // Clients fail on every fault that they get, so hints are left out.

@@ -1,15 +1,23 @@
 //! Checks of workflows that are lists of steps.
 
-use workflow::steps::{Body, StepsFile};
+use workflow::steps::{Body, GITHUB_EXPRESSION_ADVICE, StepsFile, github_expressions};
 
-use super::{Workflow, config_keys, shared_paths};
+use super::{Workflow, config_keys, loops, shared_paths};
 use crate::lint::calls::Call;
 use crate::lint::code::Notation;
 use crate::lint::findings::{Findings, Place};
-use crate::lint::report::Code;
+use crate::lint::report::{Code, Severity};
 
 pub fn read(file: StepsFile, place: &Place, findings: &mut Findings) -> Workflow {
     let StepsFile { fields, steps, faults } = file;
+    for (path, text) in github_expressions(&fields) {
+        if faults.iter().all(|fault| fault.path != path) {
+            // In other texts, it may be a price.
+            let is_value = path.contains(".env.") || text.starts_with("${{") && text.ends_with("}}");
+            let severity = if is_value { Severity::Warning } else { Severity::Hint };
+            findings.add(severity, Code::ForeignSyntax, place.at(path).word("${{"), GITHUB_EXPRESSION_ADVICE);
+        }
+    }
     for fault in faults {
         findings.error(
             Code::InvalidDefinition,
@@ -17,6 +25,7 @@ pub fn read(file: StepsFile, place: &Place, findings: &mut Findings) -> Workflow
             fault.message,
         );
     }
+    loops::check(&steps, place, findings);
     shared_paths::check(&steps, place, findings);
     let mut calls = Vec::new();
     for (section, list) in steps.lists() {
