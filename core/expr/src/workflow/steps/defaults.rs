@@ -109,7 +109,7 @@ pub(super) fn rewrite(text: &str, parsed: &Stmt<'_>, names: &[String]) -> Option
     replace_parts(text, rewriter.insertions.into_iter().map(|(at, new)| (at..at, new)).collect())
 }
 
-/// What becomes of a value that is computed from a parameter without a value.
+/// The treatment of a value that is computed from a parameter without a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Unset {
     Stays,
