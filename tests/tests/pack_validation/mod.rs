@@ -1,6 +1,7 @@
 //! `squall pack validate`, `squall schema` and `squall dev --watch`.
 //!
 //! `valid.txt` is a pack without findings, and `mistakes.txt` adds files to it. `hints.txt` is a pack with only hints.
+//! `step_values.txt` is a pack whose steps compare, print and convert values wrongly.
 //! In each, `==> PATH` starts a file, and `!! SEVERITY CODE | TEXT AT THE COLUMN | PART OF THE MESSAGE` is a finding in the
 //! line above.
 
@@ -40,6 +41,13 @@ fn unpack(archive: &str, pack: &Path) -> Result<Vec<Expectation>> {
     Ok(expected)
 }
 
+fn assert_reported(expected: &[Expectation], text: &str) {
+    for [start, end, part] in expected {
+        let is_it = |line: &str| line.starts_with(start) && line.ends_with(end) && line.contains(part);
+        assert!(text.lines().any(is_it), "no {start}{part} {end} in:\n{text}");
+    }
+}
+
 /// Returns whether a command succeeded, and all of its output.
 fn run(command: &mut Command) -> (bool, String) {
     let output = command.output().unwrap();
@@ -70,10 +78,7 @@ fn each_mistake_is_reported_once_at_its_position() -> Result<()> {
     unpack("valid.txt", &pack)?;
     let expected = unpack("mistakes.txt", &pack)?;
     let (is_valid, text) = validate(&pack, &[]);
-    for [start, end, part] in &expected {
-        let is_it = |line: &str| line.starts_with(start) && line.ends_with(end) && line.contains(part);
-        assert!(text.lines().any(is_it), "no {start}{part} {end} in:\n{text}");
-    }
+    assert_reported(&expected, &text);
     assert!(!is_valid && !text.contains("12345"), "{text}");
     let report: Value = serde_json::from_str(&validate(&pack, &["--format", "json"]).1)?;
     assert_eq!(report["findings"].as_array().unwrap().len(), expected.len(), "{text}");
@@ -108,10 +113,7 @@ fn hints_are_shown_and_fail_nothing() -> Result<()> {
     let expected = unpack("hints.txt", dir.path())?;
     let (is_valid, text) = validate(dir.path(), &["--strict"]);
     assert!(is_valid && text.ends_with("The pack shop is valid\n") && !text.contains("hunter2"), "{text}");
-    for [start, end, part] in &expected {
-        let is_it = |line: &str| line.starts_with(start) && line.ends_with(end) && line.contains(part);
-        assert!(text.lines().any(is_it), "no {start}{part} {end} in:\n{text}");
-    }
+    assert_reported(&expected, &text);
     let report: Value = serde_json::from_str(&validate(dir.path(), &["--strict", "--format", "json"]).1)?;
     assert!(report["valid"] == true && report["warnings"] == 0 && report["findings"] == json!([]), "{report}");
     assert_eq!(report["hints"].as_array().unwrap().len(), expected.len(), "{report}");
@@ -125,11 +127,18 @@ fn steps_that_would_miss_their_items_or_values_are_reported() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let expected = unpack("loops.txt", dir.path())?;
     let (is_valid, text) = validate(dir.path(), &[]);
-    for [start, end, part] in &expected {
-        let is_it = |line: &str| line.starts_with(start) && line.ends_with(end) && line.contains(part);
-        assert!(text.lines().any(is_it), "no {start}{part} {end} in:\n{text}");
-    }
+    assert_reported(&expected, &text);
     assert!(is_valid && text.matches("actions/roll.yaml:").count() == expected.len(), "{text}");
+    Ok(())
+}
+
+#[test]
+fn values_of_steps_that_are_not_what_they_seem_are_reported() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let expected = unpack("step_values.txt", dir.path())?;
+    let (is_valid, text) = validate(dir.path(), &[]);
+    assert_reported(&expected, &text);
+    assert!(!is_valid && text.lines().filter(|line| line.ends_with(']')).count() == expected.len(), "{text}");
     Ok(())
 }
 

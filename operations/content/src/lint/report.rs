@@ -38,6 +38,8 @@ pub enum Code {
     UnknownConfigKey,
     UnknownPayloadField,
     InvalidExpression,
+    TypeMismatch,
+    UnsetParameter,
     PythonSyntax,
     MissingClass,
     BodyEncoding,

@@ -13,6 +13,7 @@ mod mistral;
 mod orquesta;
 mod shared_paths;
 mod steps;
+mod values;
 mod waits;
 
 use std::collections::BTreeMap;

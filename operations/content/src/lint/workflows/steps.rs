@@ -2,7 +2,7 @@
 
 use workflow::steps::{Body, GITHUB_EXPRESSION_ADVICE, StepsFile, github_expressions};
 
-use super::{Workflow, config_keys, loops, shared_paths};
+use super::{Workflow, config_keys, loops, shared_paths, values};
 use crate::lint::calls::Call;
 use crate::lint::code::Notation;
 use crate::lint::findings::{Findings, Place};
@@ -27,6 +27,7 @@ pub fn read(file: StepsFile, place: &Place, findings: &mut Findings) -> Workflow
     }
     loops::check(&steps, place, findings);
     shared_paths::check(&steps, place, findings);
+    values::check(&steps, &fields, place, findings);
     let mut calls = Vec::new();
     for (section, list) in steps.lists() {
         for (outer, step) in

@@ -1,13 +1,11 @@
 //! Reading of a pack's files. The functions block.
 
-use std::path::PathBuf;
-use std::sync::LazyLock;
+mod conversions;
 
-use pycompat::yaml::{Conversion, Outline};
-use regex::Regex;
+use std::path::PathBuf;
+
 use serde_json::Value;
 
-use super::code;
 use super::findings::{Findings, Place};
 use super::report::{Code, Severity};
 use crate::pack_dir::{PackDir, ReadError, read_text};
@@ -68,8 +66,8 @@ impl PackFiles {
         }
         let loaded = self.text(file).map(|text| {
             budget::wait::compute_blocking(|| {
-                check_times(&text, &place, findings);
-                pycompat::yaml::load_with_duplicate(&text)
+                let loaded = pycompat::yaml::load_with_duplicate(&text);
+                loaded.inspect(|(document, _)| conversions::check(&text, document, &place, findings))
             })
         });
         let (place, message) = match loaded {
@@ -91,20 +89,5 @@ impl PackFiles {
         };
         findings.error(Code::Syntax, place, message);
         None
-    }
-}
-
-/// Reports values such as `22:30`, which YAML reads as numbers in base 60.
-fn check_times(text: &str, file: &Place, findings: &mut Findings) {
-    /// Spares most files a second parse.
-    static TIME: LazyLock<Regex> = LazyLock::new(|| code::pattern(r"[\s\[{,][1-9][0-9]*:[0-5]?[0-9](?:[\s\]},:]|$)"));
-    if !TIME.is_match(text) {
-        return;
-    }
-    for Conversion { path, written, value, .. } in Outline::new(text).conversions() {
-        if written.contains(':') && value.is_number() {
-            let message = format!("YAML reads {written} as the number {value}. Put it in quotes to keep it as text.");
-            findings.warning(Code::IgnoredValue, file.at(path.join(".")), message);
-        }
     }
 }
