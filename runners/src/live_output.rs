@@ -7,9 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use domain::Services;
+use domain::executions::run::output;
 use domain::executions::{self, OutputPosition};
 use domain::secrets::masking::{Masker, SecretTexts};
-use model::{Execution, OutputType, Versioned};
+use model::{Execution, OutputChunk, OutputType, Versioned};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -19,7 +20,7 @@ use crate::line_stream::LineStream;
 use crate::stored_log::StoredLog;
 
 /// Delay before output is stored, to collect more of it.
-const FLUSH_DELAY: Duration = Duration::from_millis(100);
+pub(crate) const FLUSH_DELAY: Duration = Duration::from_millis(100);
 
 /// Time after which a line is stored without its end, so that prompts and progress are shown.
 const MAX_LINE_WAIT: Duration = Duration::from_secs(1);
@@ -36,6 +37,9 @@ const MAX_BATCH_CHUNKS: usize = 64;
 /// Maximum bytes of one execution that are streamed. Of further output, only the end is.
 pub const STREAM_LIMIT: u64 = 8 * 1024 * 1024;
 
+/// Maximum size of the last output that the commit of the result stores.
+const MAX_LAST_BYTES: usize = PIECE_BYTES;
+
 const MAX_TAIL_BYTES: usize = 128 << 10;
 
 /// Timeout for storing the remaining output at the end.
@@ -51,11 +55,31 @@ pub struct LiveOutput {
     /// Parts of the task until it starts with the first output. Many actions have none.
     waiting: Mutex<Option<Box<WaitingWriter>>>,
     /// The task that stores the output; aborted on drop.
-    task: Mutex<JoinSet<()>>,
+    task: Mutex<JoinSet<LastOutput>>,
 }
 
 /// Writer, the queue that wakes it, and where it reports the number of bytes that it has stored.
 type WaitingWriter = (OutputWriter, mpsc::Receiver<()>, watch::Sender<u64>);
+
+/// The end of an attempt's output, which isn't stored yet. The commit of the result can take it, and so save one of its own.
+#[derive(Debug, Default)]
+#[must_use]
+pub struct LastOutput(Vec<OutputChunk>);
+
+impl LastOutput {
+    pub(crate) fn chunks(&self) -> &[OutputChunk] {
+        &self.0
+    }
+
+    /// Stores it in a commit of its own, or gives up with a warning.
+    pub async fn store(self, services: &Services) {
+        if !self.0.is_empty()
+            && !matches!(timeout(FINAL_FLUSH_TIMEOUT, output::store_output(services, &self.0)).await, Ok(Ok(())))
+        {
+            tracing::warn!("the last of the output could not be stored; it is in the result");
+        }
+    }
+}
 
 /// Output that waits for the store.
 #[derive(Debug, Default)]
@@ -139,16 +163,19 @@ impl LiveOutput {
         let _ = wake.try_send(());
     }
 
-    /// Stores the remaining output, or gives up with a warning after a timeout. Output that follows is discarded.
-    pub async fn finish(&mut self) {
+    /// Stores the remaining output but for a short end, or gives up with a warning after a timeout. Output that follows is
+    /// discarded.
+    pub async fn finish(&mut self) -> LastOutput {
         self.pending.lock().add_tails();
         self.wake = None;
         if self.pending.lock().streamed == 0 {
-            return;
+            return LastOutput::default();
         }
-        if timeout(FINAL_FLUSH_TIMEOUT, self.task.get_mut().join_next()).await.is_err() {
+        let Ok(ended) = timeout(FINAL_FLUSH_TIMEOUT, self.task.get_mut().join_next()).await else {
             tracing::warn!("the last of the output could not be stored in time; it is in the result");
-        }
+            return LastOutput::default();
+        };
+        ended.and_then(Result::ok).unwrap_or_default()
     }
 }
 
@@ -206,17 +233,28 @@ struct OutputWriter {
 }
 
 impl OutputWriter {
-    /// Stores pending output until `woken` is closed, and then the rest.
-    async fn run(mut self, pending: Arc<Mutex<Pending>>, mut woken: mpsc::Receiver<()>, progress: watch::Sender<u64>) {
+    /// Stores pending output until `woken` is closed, and then the rest unless it is short.
+    async fn run(
+        mut self,
+        pending: Arc<Mutex<Pending>>,
+        mut woken: mpsc::Receiver<()>,
+        progress: watch::Sender<u64>,
+    ) -> LastOutput {
         let mut is_over = false;
         while !is_over {
             is_over = self.wait(&mut woken).await
                 || timeout(FLUSH_DELAY, collect(&pending, &mut woken)).await.unwrap_or_default();
             let (pieces, stored) = pending.lock().take();
             let chunks = self.chunks(pieces, is_over);
+            let bytes: usize = chunks.iter().map(|(_, text)| text.len()).sum();
+            // Among several nodes, only a commit decides about the place of a chunk.
+            if is_over && self.shared.is_none() && bytes <= MAX_LAST_BYTES && chunks.len() <= MAX_BATCH_CHUNKS {
+                return LastOutput(output::number(&self.services, &self.execution, &mut self.position, chunks));
+            }
             self.store(chunks).await;
             progress.send_replace(stored);
         }
+        LastOutput::default()
     }
 
     /// Waits for output, or until a line has waited long enough for its end. Returns `true` if `woken` is closed.

@@ -129,3 +129,18 @@ async fn untrusted_result_takes_no_step_of_its_own() {
     store.commit(batch).await.unwrap();
     assert_eq!(node.count(&workflow, &json!({}), 3).await, trusted);
 }
+
+#[tokio::test]
+async fn last_output_shares_the_commit_of_the_result() {
+    let mut node = Node::start(true).await;
+    let silent = node.count("core.local", &json!({"cmd": "exit 0"}), 0).await;
+    // The output of a process that is slow to end is stored while it runs.
+    for _ in 0..20 {
+        if node.count("core.local", &json!({"cmd": "echo done"}), 0).await == silent {
+            let chunks = node.bed.services.store.find_all::<model::OutputChunk>(&Query::all()).await.unwrap();
+            assert!(chunks.len() % 2 == 0 && !chunks.is_empty() && chunks.iter().all(|chunk| chunk.data == "done\n"));
+            return;
+        }
+    }
+    panic!("each output took a commit of its own");
+}

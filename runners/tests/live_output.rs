@@ -20,7 +20,7 @@ async fn log_of(pieces: &[(OutputType, &str)]) -> String {
     for (kind, text) in pieces {
         live.push(*kind, text.as_bytes());
     }
-    live.finish().await;
+    live.finish().await.store(&bed.services).await;
     bed.output(execution.id).await
 }
 

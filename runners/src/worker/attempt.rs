@@ -1,6 +1,7 @@
 //! Handling of one delivery or offer: claim, render, run, store the outcome.
 
 use std::panic::AssertUnwindSafe;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use domain::executions::admit::direct_start::Offer;
 use domain::executions::admit::hosts::PermittedHosts;
 use domain::executions::record::secrets::ExecutionSecrets;
 use domain::executions::run::attempt_secrets::AttemptSecrets;
+use domain::executions::run::finish::finish_with_output;
 use domain::executions::wait::inquiry;
 use domain::executions::{self, Outcome};
 use domain::secrets::http_credentials;
@@ -27,7 +29,7 @@ use super::claims::{claim, claim_and_finish, claim_offer};
 use super::external_secrets::{PrefetchOutcome, prefetch, redact};
 use super::{Shared, adoption, later_check, lost_attempt};
 use crate::attempt_files::{self, AttemptFiles};
-use crate::live_output::LiveOutput;
+use crate::live_output::{FLUSH_DELAY, LastOutput, LiveOutput};
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::outcome::failure;
 use crate::stop::{StopReason, StopReceiver};
@@ -237,13 +239,17 @@ async fn run_and_finish(
     shared.running.record_claim(claimed);
     adoption::begin(shared, claimed, &stop);
     let secrets = Arc::<Mutex<SecretTexts>>::default();
+    let mut last_output = LastOutput::default();
     let attempt = async {
         Box::pin(adoption::require_startable(shared, claimed, &stop)).await?;
         let external = prefetched.into_secrets(shared, claimed, &stop).await?;
-        let outcome = attempt(shared, claimed, &external, stop.clone(), &secrets).await;
+        let outcome = attempt(shared, claimed, &external, stop.clone(), &secrets, &mut last_output).await;
         redact(&external, outcome).await
     };
     let attempt = AssertUnwindSafe(attempt).catch_unwind().await;
+    if !matches!(&attempt, Ok(Ok(ending)) if ending.status.is_completed()) {
+        std::mem::take(&mut last_output).store(&shared.services).await;
+    }
     let mut ending = match attempt {
         Ok(Ok(ending)) => ending,
         Ok(Err(AttemptError(error))) if claimed.lost_node().is_some() => {
@@ -263,6 +269,7 @@ async fn run_and_finish(
         }
     };
     if let Some(departure) = stop.handover().take_departure() {
+        last_output.store(&shared.services).await;
         return Box::pin(adoption::leave(shared, claimed, &stop, departure)).await;
     }
     if ending.status == Status::Running && claimed.external.is_some() {
@@ -272,7 +279,7 @@ async fn run_and_finish(
         explain_shutdown(&mut ending.result, &shared.host.options.hostname);
     }
     let secrets = secrets.lock().clone();
-    store_outcome(shared, claimed, &stop, ending, &secrets).await;
+    store_outcome(shared, claimed, &stop, ending, &secrets, last_output).await;
 }
 
 async fn store_outcome(
@@ -281,6 +288,7 @@ async fn store_outcome(
     stop: &StopReceiver,
     ending: AttemptOutcome,
     secrets: &SecretTexts,
+    last_output: LastOutput,
 ) {
     let services = &shared.services;
     let external = ending.external;
@@ -292,10 +300,14 @@ async fn store_outcome(
                 None => executions::detach_from_runner(services, claimed).await,
             },
             Status::Pending => inquiry::mark_pending(services, claimed, outcome.result.to_value()).await,
-            _ => executions::finish_masking(services, claimed, outcome.clone(), secrets).await,
+            _ => finish_with_output(services, claimed, outcome.clone(), secrets, last_output.chunks()).await,
         }
     });
-    match stored.await {
+    let stored = stored.await;
+    if !matches!(stored, Some(Ok(_))) {
+        last_output.store(services).await;
+    }
+    match stored {
         // Recovery decides about the executions of an ended session; the store would reject this result.
         None => tracing::warn!("the session ended during the run"),
         Some(Ok(stored)) => {
@@ -334,6 +346,7 @@ pub(super) async fn attempt(
     external: &AttemptSecrets,
     stop: StopReceiver,
     secrets: &Arc<Mutex<SecretTexts>>,
+    last_output: &mut LastOutput,
 ) -> Result<AttemptOutcome, AttemptError> {
     let started = tokio::time::Instant::now();
     // The outcome couldn't be stored either, so the attempt waits for the store.
@@ -404,12 +417,17 @@ pub(super) async fn attempt(
     if run.stop.handover().is_left() {
         return Ok(AttemptOutcome::new(Status::Running, Value::Null));
     }
-    run.live.finish().await;
+    *last_output = run.live.finish().await;
     let ending = ended?;
     secrets.lock().extend(&plan.secrets_in_result(&ending.result));
     secrets.lock().extend(&http_credentials::in_response(&plan, claimed.behavior, &ending.result));
     let (status, result) = plan.validate_output(&shared.services, ending.status, ending.result);
-    Ok(attempt_files::collect(&mut run, AttemptOutcome { status, result, ..ending }).await)
+    let mut collect = pin!(attempt_files::collect(&mut run, AttemptOutcome { status, result, ..ending }));
+    // The output doesn't wait for the upload of files.
+    if let Ok(outcome) = tokio::time::timeout(FLUSH_DELAY, &mut collect).await {
+        return Ok(outcome);
+    }
+    Ok(tokio::join!(collect, std::mem::take(last_output).store(&shared.services)).0)
 }
 
 /// Asks an outside system about the work on an execution, or to cancel it.

@@ -10,6 +10,7 @@ use serde_json::Value;
 use super::Shared;
 use super::attempt::attempt;
 use super::external_secrets::{PrefetchOutcome, redact};
+use crate::live_output::LastOutput;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::stop::StopReceiver;
 
@@ -21,7 +22,12 @@ pub async fn run(shared: &Shared, execution: &Arc<Versioned<Execution>>) {
         }
         let (_sender, stop) = StopReceiver::new();
         let external = PrefetchOutcome::Skipped.into_secrets(shared, execution, &stop).await?;
-        redact(&external, attempt(shared, execution, &external, stop, &Arc::default()).await).await.map(drop)
+        redact(
+            &external,
+            attempt(shared, execution, &external, stop, &Arc::default(), &mut LastOutput::default()).await,
+        )
+        .await
+        .map(drop)
     };
     // The hosts have half of this time, and the rest is for the store.
     match tokio::time::timeout(2 * CHECK_TIMEOUT, check).await {

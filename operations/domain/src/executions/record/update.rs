@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use bus::{Change, Event, Queue};
 use futures::future::BoxFuture;
-use model::{Execution, GrantedPermit, Id, Permit, ResultValue, Status, Timestamp, UnconfirmedWork, Versioned};
+use model::{
+    Execution, GrantedPermit, Id, OutputChunk, Permit, ResultValue, Status, Timestamp, UnconfirmedWork, Versioned,
+};
 use serde_json::{Value, json};
 use store::{Batch, StoreError, StoreExt};
 
@@ -27,10 +29,20 @@ pub async fn update(
 pub(crate) async fn update_known(
     services: &Services,
     known: &Versioned<Execution>,
+    change: impl FnMut(&mut Execution, Timestamp) -> Result<()> + Send,
+) -> Result<StoredExecution> {
+    update_with_output(services, known, &[], change).await
+}
+
+/// Like [`update_known`]. The same commit stores chunks of output, which are published before the change.
+pub(crate) async fn update_with_output(
+    services: &Services,
+    known: &Versioned<Execution>,
+    output: &[OutputChunk],
     mut change: impl FnMut(&mut Execution, Timestamp) -> Result<()> + Send,
 ) -> Result<StoredExecution> {
-    let change = |execution: &mut Execution, now| change(execution, now).map(|()| true);
-    change_stored(services, known.id, Some(known.clone()), None, change).await
+    let mut change = |execution: &mut Execution, now| change(execution, now).map(|()| true);
+    compare_and_set(services, known.id, Some(known.clone()), None, output, &mut change).await
 }
 
 /// Like [`update`], but begins with the revision `known`, and fails with [`DomainError::Superseded`] if the execution
@@ -42,7 +54,7 @@ pub async fn change_stored(
     expected: Option<u64>,
     mut change: impl FnMut(&mut Execution, Timestamp) -> Result<bool> + Send,
 ) -> Result<StoredExecution> {
-    compare_and_set(services, id, known, expected, &mut change).await
+    compare_and_set(services, id, known, expected, &[], &mut change).await
 }
 
 /// Is boxed and not generic, so that it is compiled once instead of for each change.
@@ -51,6 +63,7 @@ fn compare_and_set<'a>(
     id: Id,
     mut known: Option<Versioned<Execution>>,
     expected: Option<u64>,
+    output: &'a [OutputChunk],
     change: &'a mut (dyn FnMut(&mut Execution, Timestamp) -> Result<bool> + Send),
 ) -> BoxFuture<'a, Result<StoredExecution>> {
     Box::pin(async move {
@@ -69,8 +82,9 @@ fn compare_and_set<'a>(
             }
             let is_completing = current.status.is_completed() && !was.is_completed();
             let work = if is_completing { services.keep_locks(&mut current.doc).await? } else { None };
-            match write(services, current, &held, work).await {
+            match write(services, current, &held, work, output).await {
                 Ok(mut written) => {
+                    publish_output(services, output);
                     if is_completing {
                         written = services.review_kept_locks(written).await;
                     }
@@ -89,8 +103,8 @@ fn compare_and_set<'a>(
 }
 
 /// Stores a changed execution, which had the permits `held`. The same commit inserts and deletes the documents of its
-/// permits, so a slot never has two holders, and stores its unconfirmed `work`. The permits that a completed execution has
-/// lost are then released in the coordinator.
+/// permits, so a slot never has two holders, and stores its unconfirmed `work` and its `output`. The permits that a completed
+/// execution has lost are then released in the coordinator.
 ///
 /// Every transition to a completed status goes through this function.
 async fn write(
@@ -98,6 +112,7 @@ async fn write(
     mut execution: Versioned<Execution>,
     held: &[GrantedPermit],
     work: Option<UnconfirmedWork>,
+    output: &[OutputChunk],
 ) -> Result<StoredExecution, StoreError> {
     let mut released = Vec::new();
     if execution.status.is_completed() {
@@ -117,6 +132,9 @@ async fn write(
     if let Some(work) = &work {
         batch.insert_or_ignore(work);
     }
+    for chunk in output {
+        batch.insert_or_ignore(chunk);
+    }
     services.store.commit(batch).await?;
     execution.rev += 1;
     services.releases.release(execution.id, released);
@@ -132,7 +150,7 @@ pub(crate) async fn release_permits(
     while holder.permits.iter().any(|permit| keys.contains(&permit.key)) {
         let mut changed = Versioned::clone(&holder);
         changed.doc.permits.retain(|permit| !keys.contains(&permit.key));
-        holder = match Box::pin(write(services, changed, &holder.permits, None)).await {
+        holder = match Box::pin(write(services, changed, &holder.permits, None, &[])).await {
             Ok(written) => written,
             Err(error) if error.is_stale() => match services.store.read::<Execution>(holder.id).await? {
                 Some(current) => Arc::new(current),
@@ -147,6 +165,12 @@ pub(crate) async fn release_permits(
 /// Returns `true` for a running workflow, whose execution each task reads.
 pub(crate) fn is_read_often(execution: &Execution) -> bool {
     execution.action_is_workflow && execution.status == Status::Running
+}
+
+pub(crate) fn publish_output(services: &Services, chunks: &[OutputChunk]) {
+    for chunk in chunks {
+        services.bus.publish(Arc::new(Event::Output(Arc::new(chunk.clone()))));
+    }
 }
 
 /// Publishes all that a write has changed. Before it, the execution `was` in that status, with `logged` entries in its log.

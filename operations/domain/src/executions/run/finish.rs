@@ -6,7 +6,7 @@ use std::sync::Arc;
 use model::execution::CancelMode;
 use model::execution::failure::FailureSummary;
 use model::execution::remote_work::{HOSTS_FIELD, hosts_in};
-use model::{Execution, Json, Object, ResultValue, Status, Versioned, WorkflowLanguage};
+use model::{Execution, Json, Object, OutputChunk, ResultValue, Status, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 use store::StoreExt;
 
@@ -15,7 +15,7 @@ use crate::executions::StoredExecution;
 use crate::executions::record::large;
 use crate::executions::record::results::{StoredResult, store_result};
 use crate::executions::record::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
-use crate::executions::record::update::{advance, require_attempt, update_known};
+use crate::executions::record::update::{advance, require_attempt, update_with_output};
 use crate::executions::report::completion_triggers::reports_failure;
 use crate::executions::report::follow_up::needs_post_run;
 use crate::executions::show::summary;
@@ -32,7 +32,7 @@ pub struct Outcome {
 }
 
 /// Stores the outcome of the attempt that `claimed` holds: a large result as a blob, then result and status in one
-/// compare-and-set. Unsaved output has to be stored by `append_output` before.
+/// compare-and-set. Unsaved output has to be stored before.
 ///
 /// A `canceling` execution ends as `canceled` whatever the outcome is, unless only a timeout has canceled a durable script
 /// that had ended by then. The result of an older attempt or for a completed execution is rejected as `Superseded`.
@@ -46,6 +46,17 @@ pub async fn finish_masking(
     claimed: &Versioned<Execution>,
     outcome: Outcome,
     secrets: &SecretTexts,
+) -> Result<StoredExecution> {
+    finish_with_output(services, claimed, outcome, secrets, &[]).await
+}
+
+/// Like [`finish_masking`]. The commit of the result also stores the last chunks of the output.
+pub async fn finish_with_output(
+    services: &Services,
+    claimed: &Versioned<Execution>,
+    outcome: Outcome,
+    secrets: &SecretTexts,
+    last_output: &[OutputChunk],
 ) -> Result<StoredExecution> {
     let needs_post_run = needs_post_run(services, claimed).await?;
     let (mut result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
@@ -61,7 +72,7 @@ pub async fn finish_masking(
     // A result that is too large leaves only the note.
     let has_note = has_note && status == Status::Canceled;
     let needs_post_run = needs_post_run || reports_failure(services, claimed, status).await?;
-    let finished = update_known(services, claimed, |execution, now| {
+    let finished = update_with_output(services, claimed, last_output, |execution, now| {
         require_attempt(execution, claimed)?;
         super::adoption::withdraw_timeout(execution, status);
         let canceled = execution.status == Status::Canceling;

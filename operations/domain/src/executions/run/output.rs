@@ -1,11 +1,9 @@
 //! Output of running actions.
 
-use std::sync::Arc;
-
-use bus::Event;
 use model::{Execution, Id, OutputChunk, OutputType};
 use store::{Batch, Condition, Order, Query, StoreError, StoreExt};
 
+use crate::executions::record::update::publish_output;
 use crate::{Result, Services};
 
 /// Number of chunks that [`output_from`] reads at once.
@@ -34,13 +32,19 @@ pub async fn append_output(
         return Ok(Vec::new());
     }
     let stored = number(services, execution, position, chunks);
+    store_output(services, &stored).await?;
+    Ok(stored)
+}
+
+/// Stores chunks that [`number`] has placed, then publishes them.
+pub async fn store_output(services: &Services, chunks: &[OutputChunk]) -> Result<()> {
     let mut batch = Batch::new();
-    for chunk in &stored {
+    for chunk in chunks {
         batch.insert_or_ignore(chunk);
     }
     services.store.commit(batch).await?;
-    publish(services, &stored);
-    Ok(stored)
+    publish_output(services, chunks);
+    Ok(())
 }
 
 /// Like [`append_output`], but stores nothing and returns `false` if the log already goes beyond `position`. That moves
@@ -65,7 +69,7 @@ pub async fn append_output_at_end(
         committed => committed?,
     };
     *position = end;
-    publish(services, &stored);
+    publish_output(services, &stored);
     Ok(true)
 }
 
@@ -90,7 +94,7 @@ fn line_ends(text: &str) -> u64 {
 }
 
 /// Gives chunks their places from `position` on, and moves it behind them.
-fn number(
+pub fn number(
     services: &Services,
     execution: &Execution,
     position: &mut OutputPosition,
@@ -114,10 +118,4 @@ fn number(
         }
     };
     chunks.into_iter().map(chunk).collect()
-}
-
-fn publish(services: &Services, chunks: &[OutputChunk]) {
-    for chunk in chunks {
-        services.bus.publish(Arc::new(Event::Output(Arc::new(chunk.clone()))));
-    }
 }
