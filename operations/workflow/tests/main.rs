@@ -6,6 +6,7 @@ mod conformance;
 mod engine;
 mod engine_crashes;
 mod inspection;
+mod loops;
 mod mistral;
 mod round_trips;
 mod waits;
