@@ -15,6 +15,9 @@
 - gates: [DURABLE_SCRIPTS]
   feature: "[Scripts that outlive their node](../guides/durable-scripts.md)"
   until: Steps and commands with `durable` end with their node.
+- gates: [RESTARTS]
+  feature: "[Re-runs after a rollback](../guides/workflows.md#re-run-after-a-rollback)"
+  until: "`restart` is refused, and older nodes keep the successes without asking. Re-run the whole workflow instead."
 - gates: [ABANDONED_RETRIES]
   feature: "[`retry_on: abandoned`](../reference/policies.md#retry-after-the-loss-of-a-node)"
   until: Such a policy is refused.

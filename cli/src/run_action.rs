@@ -7,6 +7,7 @@ use api::executions::{
 use api::runner_types::{ListRunnerTypes, RunnerTypeListQuery};
 use api_client::IntoRequest;
 use clap::Arg;
+use model::execution::AfterRollback;
 use serde_json::{Map, Value, json};
 
 use crate::args::{argument, flag, option, resource_name};
@@ -43,6 +44,12 @@ pub fn re_run_command() -> Command {
         option("--tasks", "Run only these tasks of the workflow again; TASK[2] is the third item").num_args(0..),
         option("--no-reset", "Of these tasks, run only the items that failed again").num_args(0..),
         flag("--failed-only", "Leave out the hosts, items and tasks that have succeeded"),
+        option(
+            "--after-rollback",
+            "If on_failure has run: restart the steps that it may have undone, or keep their successes",
+        )
+        .value_name("CHOICE")
+        .value_parser(AfterRollback::ALL.map(AfterRollback::as_str)),
         flag("--dry-run", "List what would run on which hosts, and start nothing"),
     ];
     let arguments = [
@@ -183,31 +190,36 @@ async fn re_run(context: &Context) -> Result<()> {
     };
     options.pool = matches.text("pool");
     options.override_window = matches.text("override-window");
-    if !tasks.is_empty() || matches.has("failed-only") {
-        // StackStorm has no such view, and the right to re-run doesn't include it.
-        let view = context.client.call(api::workflows::GetWorkflowView { id: id.to_owned() }).await;
-        let is_named = |affected: &Vec<String>| {
-            tasks.iter().any(|task| affected.iter().any(|name| task.split('.').next() == Some(name.as_str())))
-        };
-        let view = view.ok().filter(|view| view.rerun_warning_tasks.as_ref().is_none_or(is_named));
-        if let Some(warning) = view.and_then(|view| view.rerun_warning) {
-            crate::terminal::print_line_to_stderr(&format!("WARNING: {warning}"));
-        }
-    }
+    options.after_rollback = matches.one("after-rollback").and_then(AfterRollback::parse);
     if !tasks.is_empty() {
         options.tasks = Some(tasks.to_vec());
         options.reset = Some(tasks.iter().filter(|name| !keep.contains(name)).cloned().collect());
     }
     if matches.has("failed-only") {
-        (options.failed_only, options.reset) = (Some(true), None);
+        options.failed_only = Some(true);
+        options.reset = None;
     }
-    // A server without previews would ignore `failed_only`, and run everything.
-    if matches.has("dry-run") || matches.has("failed-only") {
-        let preview = context.client.call(PreviewRerun { id: id.to_owned() }.body(&options)).await?;
-        if matches.has("dry-run") {
-            show_preview(context, &preview);
-            return Ok(());
+    // An older server would ignore these options. Its preview is missing, or lacks a field.
+    let mut preview = None;
+    if matches.has("dry-run") || matches.has("failed-only") || options.after_rollback.is_some() {
+        preview = Some(context.client.call(PreviewRerun { id: id.to_owned() }.body(&options)).await?);
+    }
+    let rolled_back_by = preview.as_ref().and_then(|preview| preview.rolled_back_by.as_ref());
+    match (options.after_rollback, rolled_back_by) {
+        (Some(AfterRollback::Restart), None) => {
+            return Err(Error::failed("This server can't restart after a rollback. Re-run the whole workflow."));
         }
+        (Some(AfterRollback::Restart), Some(_)) => {}
+        (_, Some(steps)) if !steps.is_empty() => crate::terminal::print_line_to_stderr(&format!(
+            "WARNING: The re-run keeps successes that on_failure ({}) may have undone.",
+            steps.join(", ")
+        )),
+        _ if !tasks.is_empty() || matches.has("failed-only") => print_warning(context, id, tasks).await,
+        _ => {}
+    }
+    if let Some(preview) = preview.filter(|_| matches.has("dry-run")) {
+        show_preview(context, &preview);
+        return Ok(());
     }
     match context.client.document(RerunExecution { id: id.to_owned() }.body(&options)).await {
         Ok(started) => follow(context, started, true).await,
@@ -216,9 +228,22 @@ async fn re_run(context: &Context) -> Result<()> {
     }
 }
 
+/// Prints the server's warning about a re-run from these tasks, if it has one.
+async fn print_warning(context: &Context, id: &str, tasks: &[String]) {
+    // StackStorm has no such view, and the right to re-run doesn't include it.
+    let view = context.client.call(api::workflows::GetWorkflowView { id: id.to_owned() }).await;
+    let is_named = |affected: &Vec<String>| {
+        tasks.iter().any(|task| affected.iter().any(|name| task.split('.').next() == Some(name.as_str())))
+    };
+    let view = view.ok().filter(|view| view.rerun_warning_tasks.as_ref().is_none_or(is_named));
+    if let Some(warning) = view.and_then(|view| view.rerun_warning) {
+        crate::terminal::print_line_to_stderr(&format!("WARNING: {warning}"));
+    }
+}
+
 fn show_preview(context: &Context, preview: &RerunPreview) {
     if context.matches.has("json") || context.matches.has("yaml") {
-        return context.show(&json!(preview), &["starts", "later", "needs_approval"], true);
+        return context.show(&json!(preview), &["starts", "later", "needs_approval", "rolled_back_by"], true);
     }
     print_line(if preview.needs_approval {
         "After a new approval, the re-run would start:"

@@ -593,3 +593,5 @@ async fn what_unfinished_work_needs_stays() {
     assert_eq!(left.len(), key.state.queue.len());
     assert!(key.state.queue.iter().all(|firing| left.contains(&firing.last.instance)));
 }
+
+impl domain::executions::run::rerun_planner::RerunPlanner for Kept {}

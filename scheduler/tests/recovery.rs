@@ -596,3 +596,5 @@ async fn unclaimed_execution_is_canceled_at_once() {
     let (holder, info) = holder(1);
     assert!(claim(&bench.services, &execution, holder, info).await.is_err());
 }
+
+impl domain::executions::run::rerun_planner::RerunPlanner for Begun {}

@@ -191,3 +191,5 @@ async fn a_draft_is_part_of_its_execution() {
     let refused = server.call(Method::POST, "/v1/workflows/try", Some(body("acme.plain"))).await;
     assert_eq!((refused.status, refused.fault()), (400, "Action \"acme.plain\" is not a workflow.".to_owned()));
 }
+
+impl domain::executions::run::rerun_planner::RerunPlanner for OneWorkflow {}

@@ -1,13 +1,21 @@
 //! Re-runs a completed workflow from some of its tasks.
 
+mod edits;
+mod rollback;
+
+use async_trait::async_trait;
 use domain::executions::admit::reapproval;
 use domain::executions::record::ancestors::{generations, workflow_behind};
+use domain::executions::run::rerun_planner::RerunPlanner;
+use domain::executions::run::rerun_planner::RerunScope;
 use domain::{DomainError, executions};
+use model::execution::AfterRollback;
 use model::{Execution, Id, Object};
 use workflow::engine::MISTRAL;
 use workflow::engine::message::{self, NestedRerun, TaskRerun};
 use workflow_state::WorkflowRow;
 
+pub(super) use self::rollback::steps_of;
 use super::Workflows;
 use super::handoff::{HandoffError, context_of};
 use crate::runner::Attempt;
@@ -24,19 +32,35 @@ pub struct Rerun {
     /// Values that replace those of the tasks' inputs, by task.
     pub input: Object,
     pub is_failed_only: bool,
+    pub after_rollback: Option<AfterRollback>,
+    /// Steps of child workflows from which these start again, instead of continuing.
+    pub restarts: Vec<String>,
 }
 
 impl Rerun {
-    /// Returns `None` unless tasks are named; without them the workflow starts from the beginning.
-    pub fn from_execution(execution: &Execution) -> Option<Self> {
-        let link = execution.context.server.rerun.get()?;
-        let (original, tasks, reset) = (*link.original.get()?, link.tasks.texts(), link.reset.texts());
-        (!tasks.is_empty()).then(|| Self {
+    pub fn new(original: Id, RerunScope { tasks, reset, is_failed_only }: RerunScope) -> Self {
+        Self {
             original,
             tasks,
             reset,
+            input: Object::new(),
+            is_failed_only,
+            after_rollback: None,
+            restarts: Vec::new(),
+        }
+    }
+
+    /// Returns `None` unless tasks are named; without them the workflow starts from the beginning.
+    pub fn from_execution(execution: &Execution) -> Option<Self> {
+        let link = execution.context.server.rerun.get()?;
+        Some(Self {
+            original: execution.continued()?,
+            tasks: link.tasks.texts(),
+            reset: link.reset.texts(),
             input: execution.task_input.clone(),
             is_failed_only: execution.completes().is_some(),
+            after_rollback: link.after_rollback.get().and_then(|choice| AfterRollback::parse(choice)),
+            restarts: link.restarts.texts(),
         })
     }
 }
@@ -49,6 +73,7 @@ impl Workflows {
         let workflow = head.id;
         if head.execution != execution.id {
             Box::pin(self.require_possible(&head, &rerun)).await?;
+            Box::pin(self.require_rollback_choice(&rerun)).await?;
         }
         // Admission has checked only the outermost workflow of the re-run.
         if head.execution != execution.id && execution.parent.is_some() {
@@ -114,5 +139,17 @@ impl Workflows {
         self.engine.deliver(workflow, &message).await?;
         // The garbage collector may have deleted the workflow first, and then the message is never read.
         self.state.head(workflow).await?.ok_or_else(|| HandoffError::refused(GONE)).map(drop)
+    }
+}
+
+#[async_trait]
+impl RerunPlanner for Workflows {
+    async fn restart_points(&self, workflow: &Execution, scope: &RerunScope) -> Result<Vec<String>, DomainError> {
+        let rollbacks = self.rollbacks(&Rerun::new(workflow.id, scope.clone())).await?;
+        Ok(rollbacks.into_iter().map(|rollback| rollback.restart_point).collect())
+    }
+
+    async fn assign_edits(&self, workflow: &Execution, input: Object, given: &Object) -> Result<Object, DomainError> {
+        Ok(self.assign(workflow.id, input, given).await?)
     }
 }

@@ -8,11 +8,12 @@ use content::revisions::activation;
 use domain::DomainError;
 use domain::executions::admit::reapproval;
 use domain::executions::record::ancestors::generations;
+use domain::executions::run::rerun_planner::RerunScope;
 use domain::executions::wait::approval;
 use domain::services::catalog::Plan;
 use futures::future::BoxFuture;
 use model::execution::TaskPath;
-use model::{DroppedAction, Execution, Object, Resource as _, Status, Versioned};
+use model::{DroppedAction, Execution, Resource as _, Status, Versioned};
 use store::{Query, StoreExt};
 use workflow::engine::{MISTRAL, load_conductor, mistral_rerun_refusal, view};
 use workflow::orquesta::{ConductError, Program};
@@ -43,7 +44,12 @@ fn explain(error: &ConductError, workflow: &WorkflowView) -> String {
 impl Workflows {
     /// Returns the reason why a requested re-run can't succeed, if one is known.
     pub(super) async fn rerun_refusal(&self, execution: &Execution) -> Option<String> {
-        match tokio::time::timeout(CHECK_TIMEOUT, self.check(Rerun::from_execution(execution)?)).await {
+        let rerun = Rerun::from_execution(execution)?;
+        let checks = async {
+            self.check(rerun.clone()).await?;
+            Box::pin(self.require_rollback_choice(&rerun)).await
+        };
+        match tokio::time::timeout(CHECK_TIMEOUT, checks).await {
             Ok(Err(HandoffError::Refused(result))) => result["errors"][0]["message"].as_str().map(str::to_owned),
             _ => None,
         }
@@ -138,13 +144,14 @@ impl Workflows {
             return Ok(());
         }
         let children = self.children(current.execution).await?;
+        let instances = self.task_instances(current.execution).await?;
         for path in Vec::from_iter(rerun.paths()) {
             let named = Vec::from_iter(
                 children.iter().filter(|((task, _, item), _)| path.covers(task, *item)).map(|(_, child)| child),
             );
             let name = TaskPath::spell(path.task, path.item);
             let by_route = BTreeMap::from_iter(
-                current.tasks.iter().filter(|task| task.task == path.task).map(|task| (task.route, has_failure(task))),
+                instances.iter().filter(|task| task.task == path.task).map(|task| (task.route, has_failure(task))),
             );
             let has_succeeded = by_route.values().any(|has_failed| !has_failed)
                 || (path.item.is_some() && named.iter().any(|child| child.has_succeeded));
@@ -159,15 +166,9 @@ impl Workflows {
             )));
             for child in named {
                 if child.is_orquesta && matches!(outcome, Err(HandoffError::Refused(_))) {
-                    outcome = self
-                        .check(Rerun {
-                            original: child.id,
-                            tasks: vec![rest.to_owned()],
-                            reset: Vec::new(),
-                            input: Object::new(),
-                            is_failed_only: rerun.is_failed_only,
-                        })
-                        .await;
+                    let tasks = vec![rest.to_owned()];
+                    let scope = RerunScope { tasks, reset: Vec::new(), is_failed_only: rerun.is_failed_only };
+                    outcome = self.check(Rerun::new(child.id, scope)).await;
                 }
             }
             outcome?;

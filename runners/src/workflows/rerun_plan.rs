@@ -8,11 +8,11 @@ use domain::executions::record::ancestors::generations;
 use futures::future::BoxFuture;
 use model::execution::TaskPath;
 use model::execution::context::Field;
-use model::{Execution, Id, Object, Status, Timestamp};
+use model::{Execution, Id, Status, Timestamp};
 use serde_json::json;
 use store::{Query, StoreExt};
 use workflow::engine::message::{NestedRerun, TaskRerun};
-use workflow::engine::view;
+use workflow::engine::{load_conductor, view};
 use workflow_state::TaskQuery;
 
 use super::Workflows;
@@ -33,6 +33,8 @@ pub(super) struct Child {
     pub is_orquesta: bool,
     pub has_succeeded: bool,
     has_hosts: bool,
+    /// Id of its task instance.
+    instance: Option<Id>,
 }
 
 impl Rerun {
@@ -46,12 +48,27 @@ impl Rerun {
             Some(TaskPath::parse(name)).filter(|path| path.covers(task, *item))?.rest.map(str::to_owned)
         };
         let is_whole = self.paths().any(|path| path.covers(task, *item) && path.rest.is_none());
-        Self {
+        // The input for an item replaces that for its task.
+        let mut edits = Vec::from_iter(&self.input);
+        edits.sort_by_key(|(name, _)| TaskPath::parse(name).item.is_some());
+        let part = Self {
             original: child,
             tasks: self.tasks.iter().filter(|_| !is_whole).filter_map(rest).collect(),
             reset: self.reset.iter().filter_map(rest).collect(),
-            input: Object::from_iter(self.input.iter().filter_map(|(name, input)| Some((rest(name)?, input.clone())))),
+            input: edits.into_iter().filter_map(|(name, input)| Some((rest(name)?, input.clone()))).collect(),
             is_failed_only: self.is_failed_only,
+            after_rollback: self.after_rollback,
+            restarts: self.restarts.iter().filter_map(rest).collect(),
+        };
+        match part.restarts.iter().find(|step| TaskPath::parse(step).rest.is_none()).cloned() {
+            Some(step) => Self {
+                tasks: vec![step.clone()],
+                reset: vec![step],
+                is_failed_only: false,
+                restarts: Vec::new(),
+                ..part
+            },
+            None => part,
         }
     }
 
@@ -65,6 +82,12 @@ impl Rerun {
         }
         if self.is_failed_only {
             link["failed_only"] = true.into();
+        }
+        if let Some(choice) = self.after_rollback {
+            link["after_rollback"] = choice.as_str().into();
+        }
+        if !self.restarts.is_empty() {
+            link["restarts"] = self.restarts.into();
         }
         NestedRerun { task, route, item, link, instance: None }
     }
@@ -94,10 +117,11 @@ impl Workflows {
         Ok(tasks)
     }
 
-    /// Returns the children that don't start from their beginning if they run again.
+    /// Returns the children that don't simply start from their beginning if they run again.
     pub(super) async fn parts(&self, rerun: &Rerun) -> Result<BTreeMap<Place, Rerun>, HandoffError> {
         let mut parts = BTreeMap::new();
-        if !rerun.is_failed_only && rerun.paths().all(|path| path.rest.is_none()) {
+        let is_flat = rerun.tasks.iter().chain(rerun.input.keys()).all(|name| TaskPath::parse(name).rest.is_none());
+        if !rerun.is_failed_only && is_flat {
             return Ok(parts);
         }
         let before = budget::Budget::mark();
@@ -112,6 +136,9 @@ impl Workflows {
                 }
             } else if rerun.is_failed_only && child.has_hosts && !child.has_succeeded {
                 part.tasks.clear();
+            } else if child.is_orquesta && !part.input.is_empty() {
+                // It starts from its beginning, with the edits.
+                part.is_failed_only = false;
             } else {
                 continue;
             }
@@ -139,8 +166,8 @@ impl Workflows {
         })
     }
 
-    /// Returns none for a workflow that never began.
-    async fn task_instances(&self, execution: Id) -> Result<Vec<WorkflowTask>, HandoffError> {
+    /// Returns none for a workflow that never began. A step that didn't start when its turn came counts as a failed instance.
+    pub(super) async fn task_instances(&self, execution: Id) -> Result<Vec<WorkflowTask>, HandoffError> {
         let head = match self.head_behind(execution).await {
             Err(HandoffError::Refused(_)) => return Ok(Vec::new()),
             head => head?,
@@ -148,16 +175,30 @@ impl Workflows {
         let mut view = view::workflow_view(&*self.state, &head).await?;
         // It is a command, which follows the task that has failed.
         view.tasks.retain(|task| task.task != "fail");
+        if view.status != WorkflowStatus::Execution(Status::Succeeded)
+            && let Some(conductor) = load_conductor(&*self.state, &head).await?
+        {
+            view.tasks.extend(conductor.unstarted_steps().map(|step| WorkflowTask {
+                route: Some(step.route),
+                before: Some(Some(step.prev.iter().map(|(edge, seq)| (edge.to_string(), *seq)).collect())),
+                ..WorkflowTask::new(None, step.id.to_string(), WorkflowStatus::Execution(Status::Failed))
+            }));
+        }
         Ok(view.tasks)
     }
 
-    /// Returns the tasks' executions in a run and in those that it continued.
-    pub(super) async fn children(&self, run: Id) -> Result<BTreeMap<Place, Child>, DomainError> {
-        let mut found = BTreeMap::new();
-        for parent in generations(&self.services, run).await? {
+    /// Returns the tasks' executions in a run and in those that it continued, except for steps that have started anew since.
+    pub(super) async fn children(&self, run: Id) -> Result<BTreeMap<Place, Child>, HandoffError> {
+        let mut found = BTreeMap::<Place, Child>::new();
+        let runs = generations(&self.services, run).await?;
+        for parent in &runs {
             let (mut after, before) = (None, budget::Budget::mark());
-            while let Some(page) =
-                self.services.store.next_page::<Execution>(Query::eq("parent", parent.id), &mut after).await?
+            while let Some(page) = self
+                .services
+                .store
+                .next_page::<Execution>(Query::eq("parent", parent.id), &mut after)
+                .await
+                .map_err(DomainError::from)?
             {
                 for task in page {
                     let Some(link) = task.context.task().filter(|_| task.workflow_execution.is_some()) else {
@@ -175,11 +216,19 @@ impl Workflows {
                         is_orquesta: task.is_orquesta(),
                         has_succeeded: task.status == Status::Succeeded,
                         has_hosts: !task.action_is_workflow && (task.hosts.is_some() || task.secrets.is_some()),
+                        instance: task.task_execution,
                     };
                     found.entry(place).and_modify(|known| *known = child.max(*known)).or_insert(child);
                 }
                 before.refund();
             }
+        }
+        if let [_, .., first] = &runs[..]
+            && let Some(head) = self.state.head(first.workflow_id()).await?
+            && let Some(conductor) = load_conductor(&*self.state, &head).await?
+        {
+            let discarded = conductor.discarded_instances();
+            found.retain(|_, child| child.instance.is_none_or(|instance| !discarded.contains(&instance)));
         }
         Ok(found)
     }
@@ -237,14 +286,17 @@ fn starting_points(instances: &[WorkflowTask], wanted: &Rerun) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use domain::executions::run::rerun_planner::RerunScope;
+    use model::Object;
+
     use super::*;
 
     #[test]
     fn child_gets_only_its_own_tasks_and_edits() {
         let tasks = ["a[1].x", "a[2].y.z", "b.x", "b", "c.x"].map(str::to_owned).to_vec();
         let input = Object::from_iter([("a[1].x".to_owned(), json!({"hosts": "web1"}))]);
-        let rerun =
-            Rerun { original: Id::of_content(b""), tasks, reset: vec!["c.x".to_owned()], input, is_failed_only: false };
+        let scope = RerunScope { tasks, reset: vec!["c.x".to_owned()], is_failed_only: false };
+        let rerun = Rerun { input, restarts: vec!["c[8].w".to_owned()], ..Rerun::new(Id::of_content(b""), scope) };
         let part = |task: &str, item| {
             let part = rerun.within(&(task.to_owned(), 0, item), rerun.original);
             json!([part.tasks, part.reset, part.input])
@@ -253,5 +305,6 @@ mod tests {
         assert_eq!(part("a", Some(2)), json!([["y.z"], [], {}]));
         assert_eq!(part("b", None), json!([[], [], {}]));
         assert_eq!(part("c", Some(7)), json!([["x"], ["x"], {}]));
+        assert_eq!(part("c", Some(8)), json!([["w"], ["w"], {}]));
     }
 }

@@ -17,7 +17,7 @@ use workflow::engine::{load_conductor, view};
 
 use super::Workflows;
 use super::handoff::HandoffError;
-use super::rerun::Rerun;
+use super::rerun::{Rerun, steps_of};
 
 impl Workflows {
     /// `above` is the path of the workflow, with a final dot.
@@ -85,6 +85,9 @@ impl Workflows {
                 if !preview.later.contains(&name) {
                     preview.later.push(name);
                 }
+            }
+            if above.is_empty() {
+                preview.rolled_back_by = Some(steps_of(&self.rollbacks(rerun).await?));
             }
             Ok(())
         })

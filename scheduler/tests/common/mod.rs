@@ -134,7 +134,10 @@ impl Bench {
     }
 
     /// Returns the bench with a workflow engine. The store and the bus stay the same.
-    pub fn with_workflows(&self, engine: Arc<impl WorkflowService + 'static>) -> Self {
+    pub fn with_workflows(
+        &self,
+        engine: Arc<impl WorkflowService + domain::executions::run::rerun_planner::RerunPlanner + 'static>,
+    ) -> Self {
         let parts = Parts { bus: self.services.bus.clone(), ..self.parts() };
         Self {
             services: Services::with_workflows(parts, |_| engine).0,

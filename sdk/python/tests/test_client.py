@@ -89,6 +89,8 @@ class Calls(Served):
         self.client.liveactions.re_run("5", tasks=["a", "b"], no_reset=["b"])
         body = {"parameters": {}, "tasks": ["a", "b"], "reset": ["a"], "delay": 0}
         self.assertEqual(self.asked(), ("POST", "/v1/executions/5/re_run", {}, body))
+        self.client.liveactions.re_run("5", tasks=["a", "b"], no_reset=["b"], after_rollback="keep")
+        self.assertEqual(self.asked()[3], dict(body, after_rollback="keep"))
         self.client.executions.pause("5")
         self.assertEqual(self.asked(), ("PUT", "/v1/executions/5", {}, {"status": "pausing"}))
         self.assertEqual(self.client.executions.delete_by_id("5"), {"id": "1", "name": "n"})

@@ -4516,6 +4516,11 @@ export interface components {
             name: string;
             link?: components["schemas"]["PasswordLink"] | null;
         };
+        /**
+         * @description The treatment of successes that the `on_failure` of a workflow with steps may have undone.
+         * @enum {string}
+         */
+        AfterRollback: "restart" | "keep";
         /** @description The acknowledgement of a command. */
         AliasExecution: {
             execution: components["schemas"]["Execution"];
@@ -5043,6 +5048,9 @@ export interface components {
             tasks?: string[] | null;
             reset?: string[] | null;
             failed_only?: boolean | null;
+            after_rollback?: components["schemas"]["AfterRollback"] | null;
+            /** @description Steps of child workflows from which these start again after their rollbacks. */
+            restarts?: string[] | null;
             /** @description Ref of the rule whose unsuccessful run this repeats without changes. */
             rule?: string | null;
         };
@@ -6572,6 +6580,11 @@ export interface components {
             /** @description Tasks that may follow, depending on the results. */
             later: string[];
             needs_approval: boolean;
+            /**
+             * @description With `after_rollback: keep`, the steps of `on_failure` that may have undone the successes which the re-run keeps.
+             *     Absent in releases that ignore `after_rollback`.
+             */
+            rolled_back_by: string[] | null;
         };
         RerunStart: {
             /** @description The task and its item, as `tasks` spells them. Null if the whole action runs. */
@@ -8059,6 +8072,7 @@ export type ActionParameters = components['schemas']['ActionParameters'];
 export type ActionShares = components['schemas']['ActionShares'];
 export type ActionSnapshot = components['schemas']['ActionSnapshot'];
 export type AddedUser = components['schemas']['AddedUser'];
+export type AfterRollback = components['schemas']['AfterRollback'];
 export type AliasExecution = components['schemas']['AliasExecution'];
 export type AliasExecutions = components['schemas']['AliasExecutions'];
 export type AliasHelp = components['schemas']['AliasHelp'];
@@ -11379,7 +11393,9 @@ export interface operations {
                     reset?: string[] | null;
                     /** @description Leaves out the hosts and items that have succeeded. Without `tasks`, a workflow continues from all its failures. */
                     failed_only?: boolean | null;
-                    /** @description Values that replace those of the tasks' inputs, by task. */
+                    /** @description Required if the `on_failure` of a workflow with steps may have undone successes that the re-run would rely on. */
+                    after_rollback?: ("restart" | "keep") | null;
+                    /** @description Values that replace those of the tasks' inputs, by task. A value that depends on the item goes only to the failed one. */
                     input?: {
                         [key: string]: unknown;
                     } | null;
@@ -11434,7 +11450,9 @@ export interface operations {
                     reset?: string[] | null;
                     /** @description Leaves out the hosts and items that have succeeded. Without `tasks`, a workflow continues from all its failures. */
                     failed_only?: boolean | null;
-                    /** @description Values that replace those of the tasks' inputs, by task. */
+                    /** @description Required if the `on_failure` of a workflow with steps may have undone successes that the re-run would rely on. */
+                    after_rollback?: ("restart" | "keep") | null;
+                    /** @description Values that replace those of the tasks' inputs, by task. A value that depends on the item goes only to the failed one. */
                     input?: {
                         [key: string]: unknown;
                     } | null;

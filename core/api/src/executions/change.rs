@@ -1,5 +1,6 @@
 //! Requests that start or change one execution.
 
+use model::execution::AfterRollback;
 use model::{Object, Status};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -52,7 +53,9 @@ pub struct RerunOptions {
     pub reset: Option<Vec<String>>,
     /// Leaves out the hosts and items that have succeeded. Without `tasks`, a workflow continues from all its failures.
     pub failed_only: Option<bool>,
-    /// Values that replace those of the tasks' inputs, by task.
+    /// Required if the `on_failure` of a workflow with steps may have undone successes that the re-run would rely on.
+    pub after_rollback: Option<AfterRollback>,
+    /// Values that replace those of the tasks' inputs, by task. A value that depends on the item goes only to the failed one.
     pub input: Option<Object>,
     /// Reason to start even if the action's window is closed. Requires `action_override_window`.
     pub override_window: Option<String>,
@@ -88,6 +91,9 @@ pub struct RerunPreview {
     /// Tasks that may follow, depending on the results.
     pub later: Vec<String>,
     pub needs_approval: bool,
+    /// With `after_rollback: keep`, the steps of `on_failure` that may have undone the successes which the re-run keeps.
+    /// Absent in releases that ignore `after_rollback`.
+    pub rolled_back_by: Option<Vec<String>>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]

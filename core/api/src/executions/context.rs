@@ -92,6 +92,9 @@ pub struct ContextRerun {
     pub tasks: Option<Vec<String>>,
     pub reset: Option<Vec<String>>,
     pub failed_only: Option<bool>,
+    pub after_rollback: Option<model::execution::AfterRollback>,
+    /// Steps of child workflows from which these start again after their rollbacks.
+    pub restarts: Option<Vec<String>>,
     /// Ref of the rule whose unsuccessful run this repeats without changes.
     pub rule: Option<String>,
 }

@@ -43,7 +43,11 @@ impl Handler for PreviewRerun {
                 }
             }
         };
-        Response::json(&RerunPreview { needs_approval: !rerun.awaited_approvals.is_empty(), ..preview })
+        Response::json(&RerunPreview {
+            needs_approval: !rerun.awaited_approvals.is_empty(),
+            rolled_back_by: Some(preview.rolled_back_by.unwrap_or_default()),
+            ..preview
+        })
     }
 }
 
@@ -96,8 +100,17 @@ async fn describe<'a>(
         )?);
     }
     let delay = checked_millis("delay", body.delay)?;
-    let options =
-        RerunOptions { parameters, tasks, reset, is_failed_only, input, delay, pool: body.pool, id: ctx.derived_id };
+    let options = RerunOptions {
+        parameters,
+        tasks,
+        reset,
+        is_failed_only,
+        after_rollback: body.after_rollback,
+        input,
+        delay,
+        pool: body.pool,
+        id: ctx.derived_id,
+    };
     Ok(Rerun { original, requester: requester(ctx), context, options })
 }
 

@@ -28,6 +28,7 @@ use crate::executions::admit::direct_start::DirectStarts;
 use crate::executions::admit::recursion::UncountedCalls;
 use crate::executions::record::inherited_secrets::InheritedSecretsCache;
 use crate::executions::record::large::LargeExecutions;
+use crate::executions::run::rerun_planner::RerunPlanner;
 use crate::executions::run::workflows::WorkflowService;
 use crate::executions::wait::permits::PermitReleaser;
 use crate::secret_upkeep::key_rotation::KeyDistribution;
@@ -83,6 +84,7 @@ pub struct Services {
     /// The engine requests and changes executions through these services, so it can't exist before them.
     /// [`Services::with_workflows`] sets it before it returns.
     workflows: OnceLock<Arc<dyn WorkflowService>>,
+    rerun_planner: OnceLock<Arc<dyn RerunPlanner>>,
 }
 
 impl Services {
@@ -126,23 +128,29 @@ impl Services {
             nodes,
             observer,
             workflows: OnceLock::new(),
+            rerun_planner: OnceLock::new(),
         })
     }
 
     /// Creates services with the workflow engine that `create_engine` makes for them, and returns both.
-    pub fn with_workflows<W: WorkflowService + 'static>(
+    pub fn with_workflows<W: WorkflowService + RerunPlanner + 'static>(
         parts: Parts,
         create_engine: impl FnOnce(&Arc<Self>) -> Arc<W>,
     ) -> (Arc<Self>, Arc<W>) {
         let services = Self::new(parts);
         let engine = create_engine(&services);
         services.workflows.get_or_init(|| engine.clone());
+        services.rerun_planner.get_or_init(|| engine.clone());
         (services, engine)
     }
 
     /// Returns the workflow engine, which receives the events of workflows' executions.
     pub fn workflows(&self) -> Option<&Arc<dyn WorkflowService>> {
         self.workflows.get()
+    }
+
+    pub(crate) fn rerun_planner(&self) -> Option<&Arc<dyn RerunPlanner>> {
+        self.rerun_planner.get()
     }
 
     pub fn system_user(&self) -> Principal<'_> {

@@ -247,6 +247,7 @@ fn task_state(task: StoredTask, execution: Option<&ImportedTask>, lists: &mut Co
         unstarted_items: [].into(),
         attempted_items: [].into(),
         is_superseded: false,
+        is_discarded: false,
         deadline: None,
         has_timed_out: false,
         item_values: None,

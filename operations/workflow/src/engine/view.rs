@@ -1,11 +1,14 @@
 //! View of a workflow: its graph, and its task instances with their times.
 
+pub mod edited_task;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::workflows::{
     WorkflowEdge, WorkflowEngine, WorkflowGraph, WorkflowJoin, WorkflowNode, WorkflowNodeKind, WorkflowStatus,
     WorkflowTask, WorkflowView,
 };
+use model::runner::{Capabilities, Effect};
 use model::{Id, Timestamp};
 use serde::Deserialize;
 use workflow_state::limits::MAX_PAGE;
@@ -25,6 +28,7 @@ const CALLBACK_WARNING: &str = "The callback URLs of this run don't work in a re
 pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<WorkflowView> {
     let loader = Loader::new(state, head.id);
     let mut definitions = BTreeMap::new();
+    let mut cleanup_steps = None;
     let (engine, graph, tasks, truncated) = if head.engine == CHAIN {
         let begin: Option<chain::Begin> = loader.document("chain").await?;
         let entries: Vec<Entry> = loader.list("entry").await?;
@@ -43,9 +47,11 @@ pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Wor
         definitions = stale_callbacks::task_definitions(document.as_json());
         let definition = Definition::read(&document);
         let (tasks, truncated) = tasks(&loader).await?;
+        cleanup_steps = definition.steps.as_ref().map(|_| changing_cleanup_steps(&definition, &tasks));
         (WorkflowEngine::Orquesta, Some(graph(&definition)), tasks, truncated)
     };
-    let cleanup = graph.as_ref().and_then(|graph| cleanup_warning(graph, &tasks));
+    let cleanup = cleanup_steps.or_else(|| graph.as_ref().map(|graph| failure_handlers(graph, &tasks)));
+    let cleanup = cleanup.filter(|names| !names.is_empty()).map(|names| cleanup_warning(&names));
     let affected = graph.as_ref().map(|graph| stale_callbacks::affected_tasks(graph, &definitions));
     let affected = affected.filter(|names| tasks.iter().any(|task| names.contains(&task.task)));
     let callbacks = affected.as_ref().map(|_| CALLBACK_WARNING.to_owned());
@@ -69,8 +75,24 @@ pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Wor
     })
 }
 
-/// Names the tasks with which a cleanup or a failure branch has begun.
-fn cleanup_warning(graph: &WorkflowGraph, tasks: &[WorkflowTask]) -> Option<String> {
+/// Returns the steps of the cleanup that have run, and may have changed something. Steps have no failure branches: what
+/// follows an allowed failure is ordinary work.
+fn changing_cleanup_steps(definition: &Definition, tasks: &[WorkflowTask]) -> Vec<String> {
+    let graph = Graph::compose(definition);
+    let has_run = |node: &&Node| tasks.iter().any(|task| *task.task == *node.name && task.skipped != Some(true));
+    let can_change = |node: &&Node| {
+        let action = definition.tasks.get(&*node.name).and_then(|task| task.action.as_deref());
+        !matches!(
+            Capabilities::of_action(action.unwrap_or_default(), "").effect,
+            Effect::Communicates | Effect::Computes
+        )
+    };
+    let cleanup = graph.nodes().iter().filter(|node| node.section.is_some());
+    cleanup.filter(has_run).filter(can_change).map(|node| node.name.to_string()).collect()
+}
+
+/// Returns the tasks with which a cleanup or a failure branch has begun.
+fn failure_handlers(graph: &WorkflowGraph, tasks: &[WorkflowTask]) -> Vec<String> {
     let has_failed = |task: &&WorkflowTask| matches!(task.status, WorkflowStatus::Execution(status) if Status::from(status).is_abended());
     let failed: BTreeSet<u32> = tasks.iter().filter(has_failed).filter_map(|task| task.seq).collect();
     let mut names = Vec::new();
@@ -78,17 +100,19 @@ fn cleanup_warning(graph: &WorkflowGraph, tasks: &[WorkflowTask]) -> Option<Stri
         let name = task.task.as_str();
         let follows_failure = task.before.iter().flatten().flat_map(BTreeMap::values).any(|seq| failed.contains(seq));
         let is_cleanup = graph.on_failure.contains(&task.task) || graph.finally.contains(&task.task);
-        if (follows_failure || is_cleanup) && !COMMANDS.contains(&name) && !names.contains(&name) {
-            names.push(name);
+        if (follows_failure || is_cleanup) && !COMMANDS.contains(&name) && !names.contains(&task.task) {
+            names.push(task.task.clone());
         }
     }
-    (!names.is_empty()).then(|| {
-        format!(
-            "Cleanup or a failure branch has already run ({}). If it undid earlier work, a re-run from a task \
-             doesn't repeat that work: re-run the whole workflow instead.",
-            names.join(", ")
-        )
-    })
+    names
+}
+
+fn cleanup_warning(names: &[String]) -> String {
+    format!(
+        "Cleanup or a failure branch has already run ({}). If it undid earlier work, a re-run from a task \
+         doesn't repeat that work: re-run the whole workflow instead.",
+        names.join(", ")
+    )
 }
 
 fn status(loader: &Loader<'_>, text: &str) -> Result<WorkflowStatus> {

@@ -297,7 +297,7 @@ impl Instance {
         self.plans[self.tasks[seq as usize].route as usize].clone()
     }
 
-    pub(super) fn definition_of(&self, seq: u32) -> Task {
+    pub(crate) fn definition_of(&self, seq: u32) -> Task {
         self.plan_of(seq).workflow.tasks.get(&*self.tasks[seq as usize].id).cloned().unwrap_or_default()
     }
 

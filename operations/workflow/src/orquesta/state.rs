@@ -107,6 +107,9 @@ pub struct TaskState {
     /// status.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_superseded: bool,
+    /// Set if a re-run has started this step anew. No later re-run continues the executions of this instance.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_discarded: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry: Option<RetryState>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -247,6 +247,7 @@ class ExecutionResourceManager(ResourceManager):
         tasks: Optional[List[str]] = None,
         no_reset: Optional[List[str]] = None,
         delay: Optional[int] = None,
+        after_rollback: Optional[str] = None,
         **options: Any
     ) -> Any:
         wanted = tasks or []
@@ -259,6 +260,8 @@ class ExecutionResourceManager(ResourceManager):
             "reset": sorted(set(wanted) - set(no_reset or [])),
             "delay": delay or 0,
         }
+        if after_rollback:
+            body["after_rollback"] = after_rollback
         return self._made(self.client.post("%s/re_run" % self._item(execution_id), body, **options))
 
     def pause(self, execution_id: str, **options: Any) -> Any:

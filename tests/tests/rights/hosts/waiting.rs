@@ -166,7 +166,8 @@ async fn the_rollback_of_a_rerun_uses_the_corrected_address() -> Result<()> {
     fleet.st2(&format!("host set web2 --port {}", fleet.servers[1].port))?;
     // The re-run doesn't act on this host, so its rollback returns to the first address.
     fleet.st2("host set web1 --port 1")?;
-    let again = fleet.admin.post(&format!("/v1/executions/{id}/re_run"), &json!({"failed_only": true})).await?;
+    let body = json!({"failed_only": true, "after_rollback": "keep"});
+    let again = fleet.admin.post(&format!("/v1/executions/{id}/re_run"), &body).await?;
     let second = fleet.admin.finished(again["id"].as_str().unwrap(), TEST_TIMEOUT).await;
     assert_eq!(fleet.reached(), "12", "{second}");
     Ok(())
@@ -203,3 +204,6 @@ async fn a_step_shows_its_approvers_plain_addresses_that_are_not_secret() -> Res
     assert_has(site.st2(&format!("inquiry get {id}"))?, expected);
     Ok(())
 }
+
+#[path = "reruns.rs"]
+mod reruns;

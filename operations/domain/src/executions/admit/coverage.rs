@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::execution::TaskPath;
 use model::{Id, Timestamp};
 
-use super::history::{Deciders, Definition, History, PastApproval, Place};
+use super::history::{Deciders, Definition, History, PastApproval, Place, is_within};
 
 /// A re-run, as far as approvals are concerned.
 #[derive(Debug)]
@@ -108,11 +108,6 @@ fn repeated_successes<'a>(history: &History, proposal: &'a Proposal) -> Vec<(&'a
     proposal.tasks.iter().filter_map(latest_success).collect()
 }
 
-/// Returns `true` for a task itself, and for the tasks of its child workflows.
-fn is_within(task: &str, outer: &str) -> bool {
-    task.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
-}
-
 impl Proposal {
     /// Returns `true` if the re-run repeats the approval with the same deciders, and starts nothing beside it.
     pub fn begins_by_asking(&self, latest: &PastApproval) -> bool {
@@ -169,6 +164,7 @@ mod tests {
                 started_at,
                 has_succeeded,
                 has_healthy_hosts: task == "fleet",
+                failed_hosts: BTreeSet::new(),
             };
             history.tasks.entry(task.to_owned()).or_default().push(past);
         }

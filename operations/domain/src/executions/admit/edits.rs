@@ -1,6 +1,6 @@
-//! Edits of tasks' inputs in a re-run: who may make them, and how approvals show them.
+//! Edits of tasks' inputs in a re-run: who may make them, which items get them, and how approvals show them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use budget::Budget;
 use model::execution::TaskPath;
@@ -16,7 +16,7 @@ use crate::executions::record::secrets::{self, ExecutionSecrets};
 use crate::executions::wait::inquiry;
 use crate::secrets::masking::{Masker, SecretTexts};
 use crate::services::catalog::Plan;
-use crate::{Denial, DomainError, Result, Services};
+use crate::{Denial, DomainError, Feature, Result, Services};
 
 /// Parameters of an inquiry that say who may respond.
 const DECIDERS: [&str; 3] = ["users", "roles", "allow_requester"];
@@ -36,29 +36,74 @@ pub(super) fn require_same_deciders(task: &str, runner_type: &str, changed: &BTr
     }
 }
 
-/// Adds the edits with which `original` ran these tasks to `input`, and returns the user who wrote the result. The edits
-/// of two users aren't mixed, because templates are rendered with the rights of one.
-pub(super) fn inherit<'a>(
+/// Completes the edits of a re-run from these tasks, and returns the user who wrote the result. Afterwards, the input for a
+/// task has only values that are the same for all its items, and the input for an item has everything that it gets.
+pub(super) async fn complete<'a>(
+    services: &Services,
     original: &'a Execution,
     tasks: &[String],
     requester: Option<&'a str>,
     input: &mut Object,
 ) -> Result<Option<&'a str>> {
+    let given = input.clone();
+    let editor = inherit(original, tasks, requester, &given, input)?;
+    if input.is_empty() {
+        return Ok(editor);
+    }
+    let workflows =
+        services.rerun_planner().ok_or_else(|| DomainError::Internal("There is no workflow engine.".to_owned()))?;
+    let assigned = workflows.assign_edits(original, std::mem::take(input), &given).await?;
+    for (path, own) in &assigned {
+        if has_item(path) {
+            services.require(Feature::PARTIAL_RERUNS)?;
+        }
+        let mut values = own.clone();
+        for (_, common) in assigned.iter().filter(|(other, _)| *other != path && includes(other, path)) {
+            if let (Value::Object(values), Value::Object(common)) = (&mut values, common) {
+                values.extend(common.clone());
+            }
+        }
+        input.insert(path.clone(), values);
+    }
+    Ok(editor)
+}
+
+pub(super) fn has_item(path: &str) -> bool {
+    TaskPath::levels(path).any(|level| level.item.is_some())
+}
+
+/// Returns `true` if both paths name the same task, and `wide` names no item that `narrow` doesn't.
+fn includes(wide: &str, narrow: &str) -> bool {
+    TaskPath::levels(wide).count() == TaskPath::levels(narrow).count()
+        && TaskPath::levels(wide).zip(TaskPath::levels(narrow)).all(|(wide, own)| wide.covers(own.task, own.item))
+}
+
+/// Adds the edits with which `original` ran these tasks to `input`, and returns the user who wrote the result. The edits
+/// of two users aren't mixed, because templates are rendered with the rights of one.
+fn inherit<'a>(
+    original: &'a Execution,
+    tasks: &[String],
+    requester: Option<&'a str>,
+    given: &Object,
+    input: &mut Object,
+) -> Result<Option<&'a str>> {
     let Some(former) = original.continuation.as_ref().map(|known| known.editor.as_deref()) else {
         return Ok(requester);
     };
-    let editor = if input.is_empty() { former } else { requester };
-    for task in tasks {
-        let Some(Value::Object(edited)) = original.task_input.get(task) else { continue };
-        let Value::Object(given) = input.entry(task).or_insert_with(|| Object::new().into()) else { continue };
-        for (name, value) in edited {
-            if editor != former && !given.contains_key(name) {
+    let editor = if given.is_empty() { former } else { requester };
+    for (path, edited) in &original.task_input {
+        let Some(task) = tasks.iter().find(|task| includes(task, path)) else { continue };
+        let is_given = |name: &str| given.get(task).is_some_and(|values| values.get(name).is_some());
+        for (name, value) in edited.as_object().into_iter().flatten().filter(|(name, _)| !is_given(name)) {
+            if editor != former {
                 return Err(DomainError::Invalid(format!(
                     "Another user edited \"{name}\" of task \"{task}\" in this run. Give it a value too, or re-run the \
                      task unchanged."
                 )));
             }
-            given.entry(name).or_insert_with(|| value.clone());
+            if let Value::Object(values) = input.entry(path).or_insert_with(|| Object::new().into()) {
+                values.insert(name.clone(), value.clone());
+            }
         }
     }
     Ok(editor)
@@ -70,7 +115,6 @@ pub(super) async fn check(
     services: &Services,
     history: &History,
     editor: Option<&str>,
-    reset: &[String],
     request: &mut ExecutionRequest,
 ) -> Result<Vec<String>> {
     let mut sentences = Vec::new();
@@ -89,7 +133,6 @@ pub(super) async fn check(
             Err(DomainError::Forbidden(_)) if changed.is_empty() => continue,
             checked => checked?,
         }
-        require_common_values(services, history, &task, reset, &input).await?;
         let mut shown = Object::new();
         if let Some(former) = &former {
             require_same_deciders(&task, &former.runner_type, &changed)?;
@@ -100,40 +143,6 @@ pub(super) async fn check(
         request.task_input.insert(task, input.into());
     }
     Ok(sentences)
-}
-
-/// Fails if an edit would give other items a text or list that only one item began with, such as its host. That happens
-/// when a client sends back the whole input of the item that it has shown.
-async fn require_common_values(
-    services: &Services,
-    history: &History,
-    task: &str,
-    reset: &[String],
-    input: &Object,
-) -> Result<()> {
-    let (mut seen, mut owners, before) = (BTreeSet::new(), BTreeMap::<&String, Vec<&[u64]>>::new(), Budget::mark());
-    for past in history.tasks.get(&TaskPath::without_items(task)).into_iter().flatten() {
-        before.refund();
-        if !past.items.is_empty()
-            && seen.insert(&past.items)
-            && let Some(execution) = services.store.read::<Execution>(past.id).await?
-        {
-            let changed = changed_names(&*secrets::parameters(services, &execution)?, input);
-            for (name, _) in
-                input.iter().filter(|(name, value)| !changed.contains(*name) && (value.is_string() || value.is_array()))
-            {
-                owners.entry(name).or_default().push(&past.items);
-            }
-        }
-    }
-    let repeated = history.repeated(task, reset);
-    let reaches_others =
-        |owners: &[&[u64]]| matches!(owners, [owner] if repeated.iter().any(|past| past.items != *owner));
-    let Some((name, _)) = owners.iter().find(|(_, owners)| reaches_others(owners)) else { return Ok(()) };
-    Err(DomainError::Invalid(format!(
-        "The value of \"{name}\" belongs to one item of task \"{task}\", and the re-run would give it to others. Send only the \
-         parameters that should change for all items."
-    )))
 }
 
 /// Fails if the task's action lacks one of the parameters, so that nobody is asked to approve a typo.

@@ -52,6 +52,8 @@ pub(super) struct PastTask {
     pub has_succeeded: bool,
     /// `true` if it has failed, but not on all of its hosts.
     pub has_healthy_hosts: bool,
+    /// The registered hosts on which it hasn't succeeded.
+    pub failed_hosts: BTreeSet<String>,
 }
 
 #[derive(Debug)]
@@ -165,6 +167,13 @@ impl History {
         repeated
     }
 
+    /// Returns the registered hosts on which these tasks, or tasks within them, have failed when they last ran.
+    pub fn failed_hosts(&self, paths: &[String]) -> BTreeSet<String> {
+        let named = BTreeSet::from_iter(paths.iter().map(|path| TaskPath::without_items(path)));
+        let tasks = self.tasks.keys().filter(|task| named.iter().any(|outer| is_within(task, outer)));
+        tasks.flat_map(|task| self.latest(task).into_values()).flat_map(|past| past.failed_hosts.clone()).collect()
+    }
+
     fn add_run(&mut self, services: &Services, run: &Execution) -> Result<()> {
         self.add_revisions(run);
         self.runs.push(PastRun {
@@ -185,13 +194,17 @@ impl History {
             self.add_revisions(task);
         }
         let (action, started_at) = (task.action.clone(), task.start_timestamp);
+        let hosts = match task.status {
+            Status::Succeeded => HostResults::default(),
+            _ => Box::pin(HostResults::read(services, task)).await?,
+        };
         let past = PastTask {
             id: task.id,
             items: place.items.clone(),
             started_at,
             has_succeeded: task.status == Status::Succeeded,
-            has_healthy_hosts: task.status != Status::Succeeded
-                && !Box::pin(HostResults::read(services, task)).await?.succeeded.is_empty(),
+            has_healthy_hosts: !hosts.succeeded.is_empty(),
+            failed_hosts: hosts.unfinished,
         };
         self.tasks.entry(place.task.clone()).or_default().push(past);
         if task.runner_type != approval::RUNNER {
@@ -226,6 +239,11 @@ impl History {
         let latest = self.definitions.entry(definition).or_insert(used_at);
         *latest = used_at.max(*latest);
     }
+}
+
+/// Returns `true` for a task itself, and for the tasks of its child workflows.
+pub(super) fn is_within(task: &str, outer: &str) -> bool {
+    task.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
 impl Place {

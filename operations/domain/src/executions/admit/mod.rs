@@ -44,6 +44,7 @@ pub mod durable;
 mod edits;
 mod error_text;
 pub(crate) mod facts;
+mod failed_hosts;
 mod firing;
 mod history;
 pub mod hosts;
@@ -110,13 +111,14 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
         let (workflow, read) =
             if let Work::Task(task) = &work { (Some(task.parent), task.settings) } else { (None, None) };
         let is_rerun = matches!(work, Work::Rerun(_));
-        let request = match work {
+        let mut request = match work {
             Work::Call(call) => call.into_request(services).await?,
             Work::Rule(firing) => firing.into_request(services).await?,
             Work::Task(task) => task.into_request(services).await?,
             Work::Rerun(rerun) => Box::pin(rerun.into_request(services)).await?,
             Work::Retry(retry) => Box::pin(retry.into_request(services)).await?,
         };
+        Box::pin(failed_hosts::keep_groups(services, &mut request)).await?;
         let continuation = request.continuation.clone();
         let fixed = settings::for_admission(services, &request, workflow, read).await?;
         let mut admitted =
@@ -125,7 +127,9 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
             Box::pin(repeat::require_valid(services, &admitted)).await?;
         }
         admitted.execution.admitted_for = entitled;
-        HostResults::before(services, &admitted.execution).await?.narrow(&mut admitted.execution.hosts);
+        let earlier = HostResults::before(services, &admitted.execution).await?;
+        earlier.narrow(&mut admitted.execution.hosts);
+        failed_hosts::admit(&mut admitted.execution, &earlier, continuation.as_deref())?;
         files.admit(services, &mut admitted).await?;
         if let Some(workflow) = workflow.filter(|_| admitted.failure.is_none()) {
             consents::admit_task(services, workflow, &mut admitted, &fixed).await?;

@@ -34,8 +34,15 @@ async fn proposal(services: &Services, rerun: &Execution, history: &History) -> 
     }
     let is_edited = rerun.continuation.as_ref().map_or(!rerun.task_input.is_empty(), |known| !known.edits.is_empty());
     let link = rerun.context.server.rerun.get();
-    let (tasks, reset) = link.map(|link| (link.tasks.texts(), link.reset.texts())).unwrap_or_default();
-    Ok(Proposal { tasks, reset, is_edited, is_failed_only: rerun.completes().is_some(), replaced })
+    let restarts = link.map(|link| link.restarts.texts()).unwrap_or_default();
+    let with_restarts = |named: Option<Vec<String>>| [named.unwrap_or_default(), restarts.clone()].concat();
+    Ok(Proposal {
+        tasks: with_restarts(link.map(|link| link.tasks.texts())),
+        reset: with_restarts(link.map(|link| link.reset.texts())),
+        is_edited,
+        is_failed_only: rerun.completes().is_some() && restarts.is_empty(),
+        replaced,
+    })
 }
 
 /// Returns the questions for a re-run, with the ids of their executions. A nested re-run has none of its own.

@@ -2,7 +2,7 @@
 
 use model::access::rbac::GrantOrigin;
 use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
-use model::execution::{Continuation, TaskPath, UntrustedText};
+use model::execution::{AfterRollback, Continuation, TaskPath, UntrustedText};
 use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _, Status};
 
 use super::history::History;
@@ -13,6 +13,7 @@ use crate::access::rights::{self, Requester};
 use crate::executions::control::steering;
 use crate::executions::record::secrets::{self, ExecutionSecrets};
 use crate::executions::record::{draft, mask};
+use crate::executions::run::rerun_planner::RerunScope;
 use crate::executions::show::host_results::HostResults;
 use crate::routes::audience::rule_of;
 use crate::secrets::external_secrets::check_rerun;
@@ -40,6 +41,7 @@ pub struct RerunOptions {
     pub reset: Vec<String>,
     /// Leaves out the hosts and items that have succeeded.
     pub is_failed_only: bool,
+    pub after_rollback: Option<AfterRollback>,
     /// Values that replace those of the tasks' inputs, by task.
     pub input: Object,
     /// In milliseconds.
@@ -92,8 +94,9 @@ pub(super) async fn inherit(services: &Services, original: &Execution) -> Result
 impl Rerun<'_> {
     pub(super) async fn into_request(self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
         let Self { original, requester, mut context, options } = *self;
-        let RerunOptions { parameters, mut tasks, reset, is_failed_only, input, delay, pool, id } = options;
-        if is_failed_only || tasks.iter().any(|path| TaskPath::levels(path).any(|level| level.item.is_some())) {
+        let RerunOptions { parameters, mut tasks, reset, is_failed_only, after_rollback, input, delay, pool, id } =
+            options;
+        if is_failed_only || tasks.iter().any(|path| edits::has_item(path)) {
             services.require(Feature::PARTIAL_RERUNS)?;
         }
         if is_failed_only {
@@ -139,20 +142,30 @@ impl Rerun<'_> {
         if pool.is_some() {
             request.pool = PoolRequest::new(pool);
         }
-        if !tasks.is_empty() {
-            let editor = edits::inherit(original, &tasks, requester, &mut request.task_input)?;
-            continue_workflow(services, original, editor, &reset, &mut request).await?;
+        let after_rollback = after_rollback.filter(|_| !tasks.is_empty());
+        let mut scope = RerunScope { tasks, reset, is_failed_only };
+        let mut restarts = Vec::new();
+        if !scope.tasks.is_empty() {
+            let named = scope.tasks.clone();
+            if after_rollback == Some(AfterRollback::Restart) {
+                restarts = Box::pin(restart(services, original, &mut scope, &request.task_input)).await?;
+            }
+            let input = &mut request.task_input;
+            let editor = Box::pin(edits::complete(services, original, &scope.tasks, requester, input)).await?;
+            continue_workflow(services, original, editor, &named, &mut request).await?;
         }
         context.join_trace(original.trace_id());
-        let [tasks, reset] = [tasks, reset].map(|names| Field::from((!names.is_empty()).then_some(names)));
+        let listed = |names: Vec<String>| Field::from((!names.is_empty()).then_some(names));
         let is_unchanged = changed.is_empty() && request.task_input.is_empty() && has_same_pool;
         let counts_for_rule = is_unchanged && original.parent.is_none() && original.status != Status::Succeeded;
         let rule = Field::from(rule_of(original).filter(|_| counts_for_rule).map(str::to_owned));
         context.server.rerun.set(RerunLink {
             original: Field::new(original.id),
-            tasks,
-            reset,
-            failed_only: is_failed_only.then_some(true).into(),
+            tasks: listed(scope.tasks),
+            reset: listed(scope.reset),
+            failed_only: scope.is_failed_only.then_some(true).into(),
+            after_rollback: after_rollback.map(|choice| choice.as_str().to_owned()).into(),
+            restarts: listed(restarts),
             rule,
             ..RerunLink::default()
         });
@@ -177,6 +190,36 @@ async fn failed_part(services: &Services, original: &Execution, named: Vec<Strin
         _ => return Ok(Vec::new()),
     };
     Err(DomainError::Invalid(reason.to_owned()))
+}
+
+/// Makes a re-run begin where its workflow's rollback requires. If only child workflows have rolled back, returns the steps
+/// from which these start again.
+async fn restart(
+    services: &Services,
+    original: &Execution,
+    scope: &mut RerunScope,
+    input: &Object,
+) -> Result<Vec<String>> {
+    let Some(workflows) = services.rerun_planner() else { return Ok(Vec::new()) };
+    let points = workflows.restart_points(original, scope).await?;
+    let Some(first) = points.first() else { return Ok(points) };
+    services.require(Feature::RESTARTS)?;
+    // A later step computes its items anew, so the number of an edited item could mean another one.
+    let steps = Vec::from_iter(points.iter().map(|point| TaskPath::without_items(point)));
+    let is_reached = |path: &&String| {
+        let path = TaskPath::without_items(path);
+        steps.iter().any(|step| *step == path || path.rsplit_once('.').is_some_and(|(outer, _)| outer == step))
+    };
+    if let Some(path) = input.keys().find(|path| !is_reached(path)) {
+        return Err(DomainError::Invalid(format!(
+            "After the rollback, the re-run starts at step \"{first}\", so it can't edit the input of \"{path}\"."
+        )));
+    }
+    if TaskPath::parse(first).rest.is_some() {
+        return Ok(points);
+    }
+    *scope = RerunScope { tasks: points.clone(), reset: points, is_failed_only: false };
+    Ok(Vec::new())
 }
 
 fn is_own(user: &str, original: &Execution) -> bool {
@@ -234,16 +277,16 @@ async fn continue_workflow(
     services: &Services,
     original: &Execution,
     editor: Option<&str>,
-    reset: &[String],
+    tasks: &[String],
     request: &mut ExecutionRequest,
 ) -> Result<()> {
     let history = History::read(services, original.id).await?;
-    let mut continuation = Continuation::default();
+    let mut continuation = Continuation { failed_hosts: history.failed_hosts(tasks), ..Continuation::default() };
     for run in &history.runs {
         continuation.requesters.extend(run.requesters.iter().cloned());
         request.secrets.extend(&run.secrets);
     }
-    continuation.edits = edits::check(services, &history, editor, reset, request).await?;
+    continuation.edits = edits::check(services, &history, editor, request).await?;
     continuation.editor = editor.filter(|_| !request.task_input.is_empty()).map(str::to_owned);
     // Tasks inherit the pool, so another one moves them to other machines.
     if let Some(pool) = request.pool.named.as_ref().filter(|pool| history.runs.iter().any(|run| run.pool != **pool)) {
@@ -260,6 +303,11 @@ impl Retry<'_> {
         let mut context = original.context.clone();
         // It names the workflow only once it has begun or continued one.
         context.server.workflow_execution.take();
+        // The choice was about an earlier rollback.
+        if let Some(mut link) = context.server.rerun.get().cloned() {
+            link.after_rollback.take();
+            context.server.rerun.set(link);
+        }
         context.server.policies.set(PolicyStates { retry: Field::new(state), ..PolicyStates::default() });
         Ok(ExecutionRequest {
             id: Some(id),

@@ -1,5 +1,6 @@
 //! The outcomes of a remote command or playbook, by host. A re-run on the failed hosts takes over those of the others.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::execution::hosts::{Hosts, host_name};
@@ -19,6 +20,8 @@ const RAN_IN: &str = "ran_in";
 pub struct HostResults {
     pub succeeded: JsonMap,
     pub failed: Vec<String>,
+    /// The registered hosts that were selected and haven't succeeded, whether or not they have a result.
+    pub unfinished: BTreeSet<String>,
 }
 
 impl HostResults {
@@ -42,7 +45,14 @@ impl HostResults {
                 None => {}
             }
         }
-        Ok(results)
+        let done = results.done();
+        let selected = execution.selection.iter().flat_map(|selection| selection.hosts.keys());
+        let unfinished = selected.filter(|name| !done.contains(name.as_str())).cloned().collect();
+        Ok(Self { unfinished, ..results })
+    }
+
+    fn done(&self) -> BTreeSet<&str> {
+        self.succeeded.keys().filter_map(|key| host_name(key)).collect()
     }
 
     /// Returns those of the execution that a re-run on the failed hosts completes, and none for other work.
@@ -59,10 +69,8 @@ impl HostResults {
         if self.succeeded.is_empty() {
             return;
         }
-        let (hosts, done) = (
-            Arc::make_mut(hosts.get_or_insert_default()),
-            std::collections::BTreeSet::from_iter(self.succeeded.keys().filter_map(|key| host_name(key))),
-        );
+        let hosts = Arc::make_mut(hosts.get_or_insert_default());
+        let done = self.done();
         hosts.retain(|name| !done.contains(name));
         hosts.add(self.failed.iter().filter_map(|key| host_name(key)));
     }

@@ -27,5 +27,5 @@ pub use base::{ConductError, Conductor, Env, Program};
 pub use deadlines::Expired;
 pub use events::TaskEvent;
 pub use index::Delta;
-pub use rerun::TaskRerun;
+pub use rerun::{ReachedStep, TaskRerun};
 pub use schedule::{ActionRequest, TaskRequest};

@@ -1,10 +1,13 @@
 //! Re-runs of completed workflows from some of their tasks.
 
+mod steps;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::steps::ReachedStep;
 use super::base::{ConductError, Conductor, Result};
 use super::index::TaskRoute;
 use crate::orquesta::{ErrorEntry, Items, RetryState, StagedTask, Status, TaskState};
@@ -23,7 +26,7 @@ pub struct TaskRerun {
 impl Conductor {
     /// Re-runs the given tasks, or by default all failed tasks that ended the workflow. Canceled tasks run again
     /// too. A task that follows another of these runs only if that leads to it again. The workflow's status becomes
-    /// `resuming`. Fails if the workflow hasn't completed, or if a task has no instance.
+    /// `resuming`. Fails if the workflow hasn't completed, or if it hasn't reached a task.
     ///
     /// Of tasks in several sections, only those of the first count, because later sections of the cleanup run anew.
     pub fn rerun(&mut self, requests: Option<&[TaskRerun]>) -> Result<()> {
@@ -35,6 +38,7 @@ impl Conductor {
         let section = requests.into_iter().flatten().map(|request| self.section_of(&request.task)).min().flatten();
         self.reopen(section);
         self.reset_deadlines();
+        self.reopen_unstarted_steps(requests.unwrap_or_default());
         let mut chosen = requested.unwrap_or_else(|| self.abended());
         chosen.retain(|seq, _| self.section_of(&self.state.tasks[*seq as usize].id) == section);
         for seq in self.index.instances() {
@@ -64,6 +68,7 @@ impl Conductor {
             }
         }
         chosen.retain(|seq, _| !followers.contains(seq));
+        self.discard_steps(requests.unwrap_or_default(), &followers);
         self.supersede(&followers.iter().chain(chosen.keys()).copied().collect());
         let mut by_name: Vec<u32> = chosen.keys().copied().collect();
         by_name.sort_by_key(|seq| {
@@ -126,6 +131,7 @@ impl Conductor {
                     unknown.extend(absent.map(|item| format!("{}[{item}]", request.task)));
                     chosen.insert(seq, request.reset_items && request.items.is_empty());
                 }
+                None if request.items.is_empty() && self.unstarted_steps().any(|step| *step.id == *request.task) => {}
                 None => unknown.push(format!("{}|{}", request.task, request.route)),
             }
         }

@@ -9,6 +9,7 @@ use model::host::selection::HostSelection;
 
 use super::resolver::{Choosers, Resolver};
 use crate::access::acting;
+use crate::executions::admit::failed_hosts::require_none_skipped;
 use crate::executions::basis::purpose::is_in_cleanup;
 use crate::executions::update;
 use crate::{Result, Services};
@@ -26,6 +27,9 @@ pub async fn select_items(
     let mut resolver = Resolver::new(services, workflow, Some(workflow.id), purpose, HostSelection::default()).await?;
     let authors = BTreeSet::from_iter(workflow.authors.iter().cloned());
     let items = resolver.resolve(list, &authors, &Choosers::new()).await?.items;
+    if let Some(rerun) = workflow.continuation.as_ref().filter(|_| purpose != Purpose::Cleanup) {
+        require_none_skipped(&resolver.selection, &rerun.failed_hosts)?;
+    }
     let HostSelection { groups, skipped, .. } = &resolver.selection;
     let recorded = update(services, workflow.id, |stored, _| {
         let selection = Arc::make_mut(stored.selection.get_or_insert_default());
