@@ -284,6 +284,7 @@ export interface Rerun {
   onlyFailedItems?: boolean;
   /** Neither do hosts. Without tasks, a workflow continues from all its failures. */
   failedOnly?: boolean;
+  afterRollback?: api.AfterRollback;
   /** Values that replace those that the tasks get, by task. */
   input?: Record<string, Record<string, unknown>>;
   /** Values that replace those of the execution's parameters. */
@@ -294,11 +295,15 @@ export interface Rerun {
 const RERUN = "POST /api/v1/executions/{id}/re_run";
 
 function bodyOf(rerun: Rerun): Body<typeof RERUN> {
-  const { tasks, onlyFailedItems, failedOnly, input, parameters = {}, pool } = rerun;
+  const { tasks, onlyFailedItems, failedOnly, afterRollback, input, parameters = {}, pool } = rerun;
   const body = tasks
     ? { tasks, reset: onlyFailedItems || failedOnly ? [] : tasks, input }
     : { parameters, pool };
-  return failedOnly ? { ...body, failed_only: true } : body;
+  return {
+    ...body,
+    ...(failedOnly && { failed_only: true }),
+    ...(afterRollback && { after_rollback: afterRollback }),
+  };
 }
 
 export function previewRerun(id: string, rerun: Rerun, signal: AbortSignal): Promise<api.RerunPreview> {

@@ -7,6 +7,7 @@ import { randomName } from "../platform.ts";
 import { Confirm } from "../ui/Confirm.tsx";
 import { RerunPreview, useRerunPreview } from "./RerunPreview.tsx";
 import { RerunWarning } from "./RerunWarning.tsx";
+import { keepingSuccesses, RollbackChoice, useRollback } from "./RollbackChoice.tsx";
 
 interface Props {
   /** ID of the execution. */
@@ -26,9 +27,13 @@ interface Props {
 export function RerunDialog(props: Props): ReactNode {
   const { id, ofFailures, prefersFailures = false, title, warning, children, onClose } = props;
   const [isFailedOnly, setFailedOnly] = useState(prefersFailures);
-  const rerun = isFailedOnly && ofFailures ? ofFailures : props.rerun;
+  const wanted = isFailedOnly && ofFailures ? ofFailures : props.rerun;
+  const rollback = useRollback(id, wanted);
+  const rerun = { ...wanted, afterRollback: rollback.choice };
+  const previewed = rollback.choice ? rerun : keepingSuccesses(wanted);
+  const isRestart = rollback.choice === "restart";
   // A node without previews would ignore the choice, and run everything.
-  const isUnconfirmed = !useRerunPreview(id, rerun).isSuccess && rerun === ofFailures;
+  const isUnconfirmed = !useRerunPreview(id, previewed).isSuccess && (wanted === ofFailures || isRestart);
   const navigate = useNavigate();
   // A double click runs it once.
   const [key, setKey] = useState(randomName);
@@ -40,16 +45,19 @@ export function RerunDialog(props: Props): ReactNode {
   // Outside of the header or banner that opens it, whose styles would apply.
   return createPortal(
     <Confirm
-      title={title}
+      title={rollback.choice ? "Re-run after the rollback?" : title}
       action="Re-run"
       isDestructive={false}
-      isPending={running.isPending || isUnconfirmed}
+      isPending={running.isPending || rollback.isLoading || isUnconfirmed}
       error={running.error}
       onConfirm={running.mutate}
       onClose={onClose}
     >
-      <p>{rerun === ofFailures ? "Each host and item continues from its own failure." : children}</p>
-      {ofFailures && (
+      <RollbackChoice {...rollback} />
+      {!isRestart && (
+        <p>{isFailedOnly && ofFailures ? "Each host and item continues from its own failure." : children}</p>
+      )}
+      {ofFailures && !isRestart && (
         <label>
           <input
             type="checkbox"
@@ -59,8 +67,8 @@ export function RerunDialog(props: Props): ReactNode {
           Failed hosts only
         </label>
       )}
-      <RerunPreview id={id} rerun={rerun} />
-      <RerunWarning text={warning} />
+      <RerunPreview id={id} rerun={previewed} />
+      {!rollback.choice && <RerunWarning text={warning} />}
     </Confirm>,
     document.body,
   );

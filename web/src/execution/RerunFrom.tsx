@@ -7,7 +7,9 @@ import { useActionPermissions, useCanEdit } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { RerunDialog } from "./RerunDialog.tsx";
+import { useRerunPreview } from "./RerunPreview.tsx";
 import { useRerunWarning } from "./RerunWarning.tsx";
+import { keepingSuccesses } from "./RollbackChoice.tsx";
 
 interface Props {
   /** The workflow. */
@@ -38,7 +40,9 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
   const isPossible =
     root.isWorkflow && raw.action?.runner_type !== "action-chain" && isCompleted(root.status);
   const warning = useRerunWarning(isPossible ? path.flatMap(row => row.parent ?? []) : [], task);
-  if (!last || task === "" || !isPossible || !permissions?.canRun || !permissions.canSteer) return null;
+  if (!isPossible || !permissions?.canRun || !permissions.canSteer) return null;
+  if (!last && isMain && isOrquesta) return <RerunUnstarted root={root} />;
+  if (!last || task === "") return null;
   return (
     <>
       <button
@@ -75,6 +79,33 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
         >
           {hasItems ? "The failed items of this task run" : "This task runs"} again with the same input, and
           the workflow continues from there.
+        </RerunDialog>
+      )}
+    </>
+  );
+}
+
+/** Continues a workflow at a step that failed before it had an execution, if the server says that it can. */
+function RerunUnstarted({ root }: { root: Row }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  const rerun = { failedOnly: true };
+  const step = useRerunPreview(root.id, keepingSuccesses(rerun)).data?.starts[0]?.task;
+  const warning = useRerunWarning([root.id], step ?? "");
+  if (!step) return null;
+  return (
+    <>
+      <button type="button" className={warning ? "button" : "button primary"} onClick={() => setOpen(true)}>
+        <Icon name="rerun" /> Re-run from here
+      </button>
+      {isOpen && (
+        <RerunDialog
+          id={root.id}
+          warning={warning}
+          rerun={rerun}
+          title={`Re-run ${root.action} from ${step}?`}
+          onClose={() => setOpen(false)}
+        >
+          The workflow continues at this step, and repeats none before it.
         </RerunDialog>
       )}
     </>

@@ -6,10 +6,11 @@ import { Skeleton } from "../ui/Notice.tsx";
 
 const MAX_LISTED = 20;
 
-export function useRerunPreview(id: string, rerun: Rerun) {
+export function useRerunPreview(id: string, rerun: Rerun, enabled = true) {
   return useQuery({
     queryKey: ["rerun preview", id, rerun],
     queryFn: ({ signal }) => previewRerun(id, rerun, signal),
+    enabled,
     retry: false,
     gcTime: 0,
   });

@@ -9,6 +9,7 @@ import { actionQuery } from "../catalog/actions.ts";
 import { executionQuery, workflowQuery } from "../execution/queries.ts";
 import { useRerunPreview } from "../execution/RerunPreview.tsx";
 import { RerunWarning, useRerunWarning } from "../execution/RerunWarning.tsx";
+import { keepingSuccesses, RollbackChoice, useRollback } from "../execution/RollbackChoice.tsx";
 import { withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { randomName } from "../platform.ts";
@@ -57,7 +58,7 @@ export function RerunPage(): ReactNode {
 }
 
 function Starts({ id, task }: { id: string; task: string }): ReactNode {
-  const { data } = useRerunPreview(id, { tasks: [task], onlyFailedItems: true });
+  const { data } = useRerunPreview(id, keepingSuccesses({ tasks: [task], onlyFailedItems: true }));
   const hosts = [...new Set(data?.starts.flatMap(start => start.hosts))];
   return hosts.length > 0 && <p>Unless you change them, the hosts are {hosts.join(", ")}.</p>;
 }
@@ -93,15 +94,16 @@ function Form({ id, task, source, action }: FormProps): ReactNode {
   const earlier = shownParameters(source);
   const hasItems = task !== undefined && rowOfExecution(source).task?.item != null && !task.endsWith("]");
   const [onlyFailedItems, setOnlyFailedItems] = useState(hasItems);
+  const rollback = useRollback(id, task ? { tasks: [task], onlyFailedItems } : {});
   const [pool, setPool] = useState<string>();
   // A double click runs it once.
   const [key, setKey] = useState(randomName);
   const rerunWith = (given: Record<string, unknown>): Rerun => {
     const values = sentValues(fields, earlier, given);
     if (!task) return { parameters: changedValues(earlier, values), pool };
-    // The task, or a workflow above it, may have items. Each has values of its own, which must reach no other.
+    // Only changes are sent, because the server refuses values that belong to one of several failed items.
     const input = { [task]: changedValues(earlier, values) };
-    return { tasks: [task], input, onlyFailedItems };
+    return { tasks: [task], input, onlyFailedItems, afterRollback: rollback.choice };
   };
   const running = useMutation({
     mutationFn: (given: Record<string, unknown>) => rerunExecution(id, rerunWith(given), key),
@@ -123,7 +125,8 @@ function Form({ id, task, source, action }: FormProps): ReactNode {
       onSubmit={running.mutate}
       more={given => (
         <>
-          {hasItems && (
+          <RollbackChoice {...rollback} />
+          {hasItems && rollback.choice !== "restart" && (
             <label>
               <input
                 type="checkbox"
