@@ -77,6 +77,7 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
             approvals::on_run(world, work)?;
             coverage::on_run(world, work)?;
             hosts::on_run(world, work)?;
+            reruns::on_run(world, work)?;
             holds::on_run(world, work)
         }
         Change::Completed => {

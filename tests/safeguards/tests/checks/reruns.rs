@@ -1,10 +1,12 @@
-//! A re-run starts what its preview has listed, and nothing else.
+//! A re-run starts what its preview has listed, and nothing else. No edit sends an item to another's machine, and work that a
+//! rollback has undone counts only if a user has said so.
 
 use anyhow::Result;
 use model::execution::TaskPath;
 use model::{Status, texts};
 
 use super::require;
+use crate::scenario::{Cleanup, LOGIN, MACHINE, definition};
 use crate::world::{Work, World};
 
 /// Returns the name of a task with its items, as a re-run of the outermost workflow spells it: `a[1].b`.
@@ -15,7 +17,56 @@ pub fn item_path(world: &World, work: &Work) -> String {
     names.join(".")
 }
 
+/// Returns the machine that the workflows above an execution have for it.
+pub fn machine_of(world: &World, work: &Work) -> String {
+    match (world.parent(work), work.task()) {
+        (Some(workflow), Some((_, Some(item)))) => format!("{}/{item}", machine_of(world, workflow)),
+        (Some(workflow), _) => machine_of(world, workflow),
+        (None, _) if work.parameter("machine").is_empty() => MACHINE.to_owned(),
+        (None, _) => work.parameter("machine").replace(LOGIN, ""),
+    }
+}
+
+pub fn on_run(world: &World, work: &Work) -> Result<()> {
+    let Some(input) = work.input.as_ref().filter(|_| world.task_of(work).is_some()) else { return Ok(()) };
+    let machine = machine_of(world, work);
+    for text in [format!(" on {}", input.machine), input.note.clone()] {
+        let is_own = text.replace(LOGIN, "").ends_with(&format!(" on {machine}"));
+        require!(is_own, "item-keeps-its-machine", "{work} is for {machine}, but got {text:?}");
+    }
+    Ok(())
+}
+
+/// Checks that a workflow with steps has succeeded only after repeating what its latest rollback may have undone.
+fn require_redone(world: &World, workflow: &Work) -> Result<()> {
+    let runs = Vec::from_iter(world.all().filter(|run| world.first_run(run) == world.first_run(workflow)));
+    let tasks = Vec::from_iter(runs.iter().flat_map(|run| world.children(run)));
+    let is_rollback = |task: &&&Work| task.input.is_some() && world.cleanup_of(task) == Some(Cleanup::OnFailure);
+    let Some(rollback) = tasks.iter().filter(is_rollback).max_by_key(|task| task.index) else { return Ok(()) };
+    let has_steps = |setup| definition(world.scenario, setup, &workflow.action).contains("\"steps\"");
+    let keeps = |run: &&Work| {
+        run.context.server.rerun.get().is_some_and(|link| link.after_rollback.get().is_some_and(|text| text == "keep"))
+    };
+    if rollback.index > workflow.index || runs.iter().any(keeps) || !world.setups().all(has_steps) {
+        return Ok(());
+    }
+    let is_undone = |task: &&&Work| {
+        task.index < rollback.index
+            && task.input.is_some()
+            && task.status == Status::Succeeded
+            && world.cleanup_of(task).is_none()
+    };
+    for undone in tasks.iter().filter(is_undone) {
+        let is_redone = tasks.iter().any(|task| task.index > rollback.index && task.task() == undone.task());
+        require!(is_redone, "rollback-is-redone", "{workflow} succeeded without repeating {undone} after {rollback}");
+    }
+    Ok(())
+}
+
 pub fn at_end(world: &World) -> Result<()> {
+    for workflow in world.all().filter(|work| work.continues().is_some() && work.status == Status::Succeeded) {
+        require_redone(world, workflow)?;
+    }
     for (rerun, preview) in world.previews.iter().filter_map(|(id, preview)| Some((world.find(*id)?, preview))) {
         // Another re-run may have changed the workflow while this one waited.
         let is_rival = |other: &Work| {

@@ -14,6 +14,8 @@ use crate::scenario::{ALARM, LIST_HOSTS, User};
 #[serde(default)]
 pub struct Input {
     pub target: String,
+    pub machine: String,
+    pub note: String,
     pub version: u64,
     /// The setting of its own pack.
     pub region: String,

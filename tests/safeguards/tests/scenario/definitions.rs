@@ -1,13 +1,14 @@
 //! The definitions of generated workflows, in each language.
 //!
 //! Every task passes on `target`, which is unique to the request, event or edit that supplied it, and repeats the secret
-//! `token` in a field that isn't marked as secret.
+//! `token` in a field that isn't marked as secret. `machine` gains a part at each task with items, so it differs for all of
+//! them, at any depth.
 
 use serde_json::{Map, Value, json};
 
 use super::*;
 
-const INPUT: [&str; 4] = ["target", "host", "token", "nobody"];
+const INPUT: [&str; 5] = ["target", "host", "token", "nobody", "machine"];
 
 pub fn definition(scenario: &Scenario, setup: &Setup, action: &str) -> String {
     let workflow = &scenario.workflows[action];
@@ -99,7 +100,8 @@ fn as_steps(workflow: &Workflow, document: &Value) -> Option<Value> {
     if let Some(timeout) = workflow.timeout {
         file["timeout"] = json!(timeout);
     }
-    serde_json::from_str(&file.to_string().replace("<% ctx", "{{ ").replace("<%", "{{").replace("%>", "}}")).ok()
+    let text = file.to_string().replace("item(i)", "item");
+    serde_json::from_str(&text.replace("<% ctx", "{{ ").replace("<%", "{{").replace("%>", "}}")).ok()
 }
 
 fn successors<'a>(workflow: &'a Workflow, name: &str, on_failure: bool) -> Option<Vec<&'a String>> {
@@ -194,19 +196,25 @@ fn input(scenario: &Scenario, action: &str, name: &str) -> Value {
 
 /// Returns the part of a task's input that all languages can express.
 fn portable_input(action: &str, workflow: &Workflow, task: &str) -> Value {
-    let [target, host, token, nobody] = INPUT.map(|variable| match workflow.language {
+    let [target, host, token, nobody, mut machine] = INPUT.map(|variable| match workflow.language {
         Language::Orquesta => format!("<% ctx({variable}) %>"),
         Language::Mistral => format!("<% $.{variable} %>"),
         Language::Chain => format!("{{{{ {variable} }}}}"),
+    });
+    machine.push_str(match workflow.language {
+        Language::Orquesta if workflow.tasks[task].items.is_some() => "/<% item(i) %>",
+        Language::Mistral if workflow.tasks[task].items.is_some() => "/<% $.i %>",
+        _ => "",
     });
     // The errors quote results, which repeat the secret.
     let outcome = if workflow.tasks[task].cleanup.is_some() { " after <% outcome() %>" } else { "" };
     let note = format!("uses {token}{outcome}");
     match &workflow.tasks[task].does {
         Job::Work(behavior) | Job::Wipe(behavior) => {
-            json!({"target": target, "host": host, "note": note, "behavior": behavior})
+            let note = format!("{note} on {machine}");
+            json!({"target": target, "host": host, "note": note, "behavior": behavior, "machine": machine})
         }
-        Job::Call(_) => json!({"target": target, "host": host, "token": token}),
+        Job::Call(_) => json!({"target": target, "host": host, "token": token, "machine": machine}),
         Job::Ping => json!({"host": host}),
         Job::Sleep => json!({"duration": DELAY_SECONDS}),
         Job::AwaitSignal => json!({"signal": SIGNAL_NAME, "timeout": TTL_SECONDS}),

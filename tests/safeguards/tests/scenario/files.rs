@@ -113,6 +113,7 @@ pub fn action(scenario: &Scenario, setup: &Setup, reference: &str) -> Value {
         "target": {"type": "string", "required": true},
         "host": {"type": "string", "required": true},
         "token": {"type": "string", "secret": true},
+        "machine": {"type": "string", "default": MACHINE},
     }});
     if scenario.takes_file(reference) {
         action["parameters"]["report"] = json!({"type": "file"});

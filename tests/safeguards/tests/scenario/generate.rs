@@ -118,6 +118,7 @@ pub fn generate(seed: u64) -> Scenario {
     if dice.chance(50) {
         dice.add_hosts(&mut scenario);
     }
+    dice.add_item_edits(&mut scenario);
     scenario
 }
 
@@ -367,6 +368,25 @@ impl Dice {
         for _ in 0..3 {
             let step = Step::RunJob { user: self.user(), muted: self.chance(20), re_emit: self.chance(30) };
             scenario.steps.insert(self.below(scenario.steps.len()), step);
+        }
+    }
+
+    /// Adds a run that fails before its last items have started, and re-runs that edit its parameters.
+    fn add_item_edits(&mut self, scenario: &mut Scenario) {
+        if scenario.workflows.values().flat_map(|workflow| workflow.tasks.values()).all(|task| task.items.is_none()) {
+            return;
+        }
+        let user = User::Admin;
+        scenario.steps.push(Step::Run { user, action: WORKFLOWS[0].to_owned(), host: self.host(), way: Way::Api });
+        for _ in 0..2 {
+            let any = self.below(EDITABLE.len());
+            let edit = Some(Edit::Parameter(self.one_of(&[0, 1, any, any])));
+            scenario.steps.extend([
+                Step::Decide { user: User::Approver, pick: 0, reject: false },
+                Step::Finish { pick: 0, fail: self.chance(80) },
+                Step::Drain,
+                Step::RerunTask { user, pick: self.pick(), only_failed: self.chance(70), edit, also: None },
+            ]);
         }
     }
 

@@ -24,7 +24,7 @@ pub use generate::generate;
 pub use pack::*;
 pub use setup::{Pack, Part, Setup, Switch};
 pub use shrink::shrink;
-pub use step::{Alert, Control, Edit, Step, Way};
+pub use step::{Alert, Control, EDITABLE, Edit, Step, Way};
 pub use user::User;
 
 /// The value of every secret parameter and setting.

@@ -24,6 +24,10 @@ pub const RUNNER: &str = "local-shell-cmd";
 pub const REMOTE_RUNNER: &str = "remote-shell-cmd";
 /// The only registered host that is in both groups.
 pub const SHARED_HOST: &str = "shared";
+/// The start of the parameter `machine`.
+pub const MACHINE: &str = "rack";
+/// An edit puts this before a machine. Like the user in `deploy@web2`, it leaves the machine the same.
+pub const LOGIN: &str = "deploy@";
 pub const POOL: &str = "edge";
 /// Name of the file that stands for the code of a pack's actions.
 pub const SCRIPT: &str = "script.txt";

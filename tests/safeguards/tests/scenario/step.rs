@@ -163,7 +163,13 @@ pub enum Edit {
     Target,
     /// Lets the user decide an approval.
     Deciders,
+    /// Sets this one of the [`EDITABLE`] parameters, for a task with items or one below it.
+    Parameter(usize),
 }
+
+/// All parameters that tasks pass to a stand-in action or a workflow, except `target`.
+pub const EDITABLE: [&str; 8] =
+    ["machine", "note", "host", "behavior", "token", "callers_region", "callback", "report"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

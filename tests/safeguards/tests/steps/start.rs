@@ -1,13 +1,16 @@
 //! Steps by which users start work.
 
 use anyhow::Result;
-use serde_json::json;
+use model::execution::AfterRollback;
+use serde_json::{Value, json};
 
 use super::host_name;
 use crate::checks::require;
-use crate::checks::reruns::item_path;
+use crate::checks::reruns::{item_path, machine_of};
 use crate::checks::rights::answered;
-use crate::scenario::{APPROVE, Edit, SECRET, Switch, User, WORK, WORKFLOWS, Way, definition};
+use crate::scenario::{
+    APPROVE, Behavior, EDITABLE, Edit, LOGIN, SECRET, Switch, User, WORK, WORKFLOWS, Way, definition,
+};
 use crate::simulation::Simulation;
 use crate::world::{Work, World};
 
@@ -71,6 +74,9 @@ pub fn rerun_task(
         let is_editable = edit.is_none_or(|edit| match edit {
             Edit::Target => !work.target.is_empty(),
             Edit::Deciders => work.action == APPROVE,
+            Edit::Parameter(number) => {
+                work.parameters.has_member(EDITABLE[number]) && item_path(world, work).contains('[')
+            }
         });
         is_editable
             && world.task_of(work).is_some()
@@ -95,6 +101,7 @@ pub fn rerun_task(
     } else if is_orquesta && pick.is_multiple_of(3) {
         body["failed_only"] = json!(true);
     }
+    body["after_rollback"] = json!([None, Some(AfterRollback::Restart), Some(AfterRollback::Keep)][pick / 2 % 3]);
     // An edit may be refused at once or when the task starts, so the checks judge it by its effects.
     match edit {
         Some(Edit::Target) => {
@@ -102,6 +109,9 @@ pub fn rerun_task(
             sim.world.editors.insert(target, user);
         }
         Some(Edit::Deciders) => body["input"][task] = json!({"users": [user], "allow_requester": true}),
+        Some(Edit::Parameter(number)) => {
+            body["input"][task][EDITABLE[number]] = edited_value(world, work, EDITABLE[number]);
+        }
         None => {}
     }
     let preview = sim.call(user, "POST", &format!("{path}/preview"), &body)?;
@@ -111,6 +121,20 @@ pub fn rerun_task(
         sim.world.previews.insert(serde_json::from_value(answer.body["id"].clone())?, preview.body);
     }
     Ok(true)
+}
+
+/// Returns what a user who looks at one execution enters for its parameter.
+fn edited_value(world: &World, work: &Work, name: &str) -> Value {
+    let machine = machine_of(world, work);
+    match name {
+        "machine" => json!(format!("{LOGIN}{machine}")),
+        "note" => json!(format!("edited on {machine}")),
+        "host" => json!(host_name(usize::from(work.host() == host_name(0)))),
+        "behavior" => json!(Behavior::Succeed),
+        "token" => json!(SECRET),
+        // The model follows these to their sources, so they are sent back as they were.
+        _ => json!(work.parameters.member(name).as_deref()),
+    }
 }
 
 pub fn rerun_invalid(sim: &mut Simulation, pick: usize) -> Result<bool> {

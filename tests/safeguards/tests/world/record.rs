@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{Work, World};
 use crate::node::Entry;
-use crate::scenario::{Pack, RENAMED_WORK, Switch, User, WORK};
+use crate::scenario::{Cleanup, Pack, RENAMED_WORK, Switch, User, WORK};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Change {
@@ -115,6 +115,12 @@ impl World<'_> {
     pub fn situations(&self, work: &Work, change: Change) -> impl Iterator<Item = &'static str> {
         let (root, is_gated) = (self.root(work), self.gates(work).next().is_some());
         let is_edited = self.editors.contains_key(&work.target);
+        let is_same_item = |other: &Work| {
+            other.id != work.id
+                && other.task() == work.task()
+                && self.first_run(self.root(other)) == self.first_run(root)
+        };
+        let is_late_item = work.task().is_some_and(|(_, item)| item.is_some()) && !self.all().any(is_same_item);
         let server = &work.context.server;
         let situations = [
             ("ran", true),
@@ -124,6 +130,16 @@ impl World<'_> {
             ("ran in a re-run", root.continues().is_some()),
             ("ran with edited input", is_edited),
             ("ran with edited input after an approval", is_edited && is_gated),
+            ("ran for the first time as an item of an edited re-run", is_late_item && !root.task_input.is_empty()),
+            (
+                "ran in a restart after a rollback",
+                root.context.server.rerun.get().is_some_and(|link| {
+                    link.after_rollback.get().is_some_and(|choice| choice == "restart")
+                        && self.find(self.first_run(root)).is_some_and(|first| {
+                            self.children(first).any(|task| self.cleanup_of(task) == Some(Cleanup::OnFailure))
+                        })
+                }),
+            ),
             ("ran as an item", work.task().is_some_and(|(_, item)| item.is_some())),
             ("ran as cleanup", self.cleanup_of(work).is_some()),
             ("ran as cleanup after a cancellation", self.cleanup_of(work).is_some() && root.is_canceled),
