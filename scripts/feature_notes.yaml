@@ -21,6 +21,9 @@
 - gates: [ABANDONED_RETRIES]
   feature: "[`retry_on: abandoned`](../reference/policies.md#retry-after-the-loss-of-a-node)"
   until: Such a policy is refused.
+- gates: [SPARSE_RESULTS, COMBINED_NOTICES]
+  feature: Smaller inputs of nested steps, and fewer messages for each task's result
+  until: Nodes use the earlier formats, which cost more in large rollouts.
 
 - gates: [ENCRYPTED_SETTINGS]
   feature: "[Encrypted settings](../guides/writing-packs.md#configuration)"
