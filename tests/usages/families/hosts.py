@@ -114,8 +114,59 @@ SELECTORS = ["group:web", "group:web,-host:web3", "group:web,-group:canary", "ho
 # Values of parameters with `format: host` that no task logs in to.
 LABELS = ["group:unknown", "host:unknown", "web*", "all:!db", "https://web1/health", "db1.example.org:5432", ""]
 
+# Templates that read the text of a parameter with `format: host`.
+TEXT_USES = {
+    "alone": "{{ hosts }}",
+    "in-text": "to {{ hosts }}/x",
+    "split": "{{ hosts.split(',') | length }} {{ hosts.split(',')[0] }}",
+    "methods": "{{ hosts.startswith('host:') }} {{ hosts.upper() }}",
+    "filters": "{{ hosts | replace(',', ' ') }} {{ hosts | host_name }} {{ hosts | shell_quote }} {{ hosts | to_json_string }}",
+    "compared": "{{ hosts == 'web1' }} {{ hosts != '' }} {{ 'web' in hosts }} {{ hosts in ['web1', 'host:web1'] }}",
+    "appended": "{{ hosts + ',a' }} {{ hosts ~ ',b' }} {{ '%s,c' % hosts }}",
+    "sliced": "{{ hosts[5:] }}",
+    "or-else": "{{ hosts or 'none' }} {{ hosts | default('none') }} {{ hosts | length > 0 }}",
+    "key": "{{ {'web1': 'a'}.get(hosts, 'b') }}",
+    "length": "{{ hosts | length }}",
+}
+
+
+def text_in_steps() -> Iterator[Usage]:
+    """Steps use a text with `format: host`, which has one host or several."""
+    shown = {
+        name: {"name": "use", "env": {"V": template}, "run": 'args "$V"'} for name, template in TEXT_USES.items()
+    }
+    cases: dict[str, tuple[Json, str]] = {name: (step, "{{ steps.use.stdout }}") for name, step in shown.items()}
+    loop = {"name": "use", "host": "{{ item }}", "run": "whereami"}
+    results = "{{ steps.use.results | map(attribute='stdout') | list }}"
+    remote_step = {"name": "use", "action": "core.remote", "input": {"hosts": "{{ hosts }}", "cmd": "whereami"}}
+    cases |= {
+        "host": ({"name": "use", "host": "{{ hosts }}", "run": "whereami"}, "{{ steps.use.stdout }}"),
+        "input": (remote_step, "{{ steps.use.result.values() | map(attribute='stdout') | sort }}"),
+        "output": ({"name": "use", "action": "core.noop"}, "{{ hosts }}"),
+        "nested": ({"name": "use", "steps": [remote_step | {"name": "inner"}]}, "{{ steps.use.status }}"),
+        "loop": (loop | {"for_each": "{{ hosts }}"}, results),
+        "loop-split": (loop | {"for_each": "{{ hosts.split(',') }}"}, results),
+        "loop-extended": (loop | {"for_each": "{{ hosts + ',host:web3' }}"}, results),
+        "loop-with-default": (loop | {"for_each": "{{ hosts or 'group:db' }}"}, results),
+    }
+    for name, (step, out) in cases.items():
+        ref = OPERATOR.ref("text", name)
+        for hosts in ("web1", "host:web1", "deploy@web1,web2", "group:web,-host:web3"):
+            usage = f"hosts/text-in-steps/{name}/{hosts}"
+            files, must_work = steps(ref, HOST_TEXT, step, output={"out": out}), name == "loop"
+            yield Usage(usage, WITH_HOSTS, run(ref, {"hosts": hosts}, OPERATOR.user), files, "0.5.0", must_work=must_work)
+    ref = SHARE_IN_EDITION_2.ref("text", "enum-in-name")
+    parameters = {"v": TEXT | {"enum": ["1", "2"]}, "hosts": HOST_TEXT["hosts"] | fixed("host:db1,host:web{{ v }}")}
+    observe = run(ref, {"v": "2"}, SHARE_IN_EDITION_2.user)
+    yield Usage("hosts/text-in-steps/enum-in-name", WITH_HOSTS, observe, rollout(parameters)(ref), "0.5.0")
+    ref = OPERATOR.ref("text", "label")
+    for label in LABELS:
+        usage, observe = f"hosts/text-in-steps/without-hosts/{label or 'empty'}", run(ref, {"hosts": label}, OPERATOR.user)
+        yield Usage(usage, WITHOUT_HOSTS, observe, steps(ref, HOST_TEXT, shown["alone"]), "0.5.0")
+
 
 def usages() -> Iterator[Usage]:
+    yield from text_in_steps()
     kinds = [("plain", WITHOUT_HOSTS, "", FIRST_RELEASE), ("plain-beside-registered", WITH_HOSTS, "", FIRST_RELEASE)]
     for kind, site, prefix, since in [*kinds, ("registered", WITH_HOSTS, "host:", "0.5.0")]:
         cases = authors_choices(f"{prefix}web1", f"{prefix}web2") | callers_choices(f"{prefix}web1", f"{prefix}web2")

@@ -79,6 +79,13 @@ PACKS: dict[str, Files] = {
     "route": JOB | resource("routes", "ops.oncall", **WEBHOOK),
     "route-with-key": JOB | resource("routes", "ops.oncall", **WEBHOOK | {"webhook": {"url": "{{ st2kv.system.url }}"}}),
     "steps": steps("ops.flow", V, {"name": "go", "env": {"V": "{{ v }}"}, "run": 'echo "$V"'}),
+    "steps-repeated": steps("ops.flow", {}, {"name": "go", "for_each": "{{ range(3) }}", "run": "date"}, output={}),
+    "steps-without-host": steps("ops.flow", {}, {"name": "go", "for_each": "group:web", "run": "uptime"}, output={}),
+    "steps-about-hosts": steps(
+        "ops.flow", {}, {"name": "go", "for_each": "group:web", "env": {"H": "{{ item }}"}, "run": 'ping "$H"'}, output={}
+    ),
+    "steps-with-price": steps("ops.flow", V, {"name": "ask", "approve": {"title": "Pay ${{ v }}?"}}, output={}),
+    "steps-with-dollar": steps("ops.flow", V, {"name": "go", "env": {"V": "${{ v }}"}, "run": 'echo "$V"'}),
     "steps-on-hosts": steps(
         "ops.flow",
         {},
