@@ -65,7 +65,7 @@ fn element_type(element: &Value) -> Type {
     }
 }
 
-/// What a template's result is for.
+/// The purpose of a template's result.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Use {
     /// It becomes a host, an item or a variable of a script.
