@@ -8,6 +8,7 @@ mod claims;
 mod common;
 mod costs;
 mod direct_starts;
+mod fleet_costs;
 mod golden;
 mod http;
 mod late_results;
