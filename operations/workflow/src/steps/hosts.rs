@@ -1,4 +1,4 @@
-//! What a file says about its hosts before it runs.
+//! The hosts and items of steps, as far as their file shows them.
 
 use std::collections::BTreeSet;
 
