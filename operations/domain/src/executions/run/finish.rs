@@ -61,7 +61,8 @@ pub async fn finish_with_output(
     let needs_post_run = needs_post_run(services, claimed).await?;
     let (mut result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
     let unconfirmed = hosts_in(&result, outcome.status == Status::Succeeded);
-    let is_stopped = outcome.status == Status::Canceled && !claimed.action_is_workflow;
+    let has_output = !claimed.action_is_workflow && result.is_object() && claimed.lost_node().is_none();
+    let is_stopped = has_output && outcome.status == Status::Canceled;
     let has_note = is_stopped && Box::pin(add_cancellation(services, claimed, &mut result, &unconfirmed)).await?;
     let failure = if outcome.status.is_failed() {
         Box::pin(summarize(services, claimed, outcome.status, result.clone(), &found)).await?
@@ -81,7 +82,14 @@ pub async fn finish_with_output(
         // The result of a canceled action or action chain names the user who canceled it; other workflows keep theirs.
         let has_own_result =
             execution.action_is_workflow && execution.workflow_language() != Some(WorkflowLanguage::ActionChain);
-        if !canceled || has_note || execution.result.is_none() || (has_own_result && result.value.is_some()) {
+        // The attempt may have ended just before it heard of the cancellation, as at its own timeout.
+        let has_ended_first = has_output && !is_stopped && keeps_output(execution);
+        if !canceled
+            || has_note
+            || has_ended_first
+            || execution.result.is_none()
+            || (has_own_result && result.value.is_some())
+        {
             result.assign_to(execution);
         } else if let Some(ResultValue::Inline(kept)) = &execution.result {
             execution.result_size = kept.to_string().len() as u64;
@@ -107,11 +115,10 @@ async fn add_cancellation(
     result: &mut Json,
     unconfirmed: &BTreeSet<String>,
 ) -> Result<bool> {
-    if !result.is_object() || claimed.lost_node().is_some() {
-        return Ok(false);
-    }
     let current = services.store.read::<Execution>(claimed.id).await?;
-    let current = current.filter(|current| current.status == Status::Canceling && keeps_output(current));
+    // Only the result tells how far each host got.
+    let keeps_result = |current: &Execution| current.remote_work.is_some() || keeps_output(current);
+    let current = current.filter(|current| current.status == Status::Canceling && keeps_result(current));
     let Some(ResultValue::Inline(Value::Object(note))) = current.and_then(|current| current.doc.result) else {
         return Ok(false);
     };
@@ -124,11 +131,11 @@ async fn add_cancellation(
     Ok(true)
 }
 
-/// Only the result tells how far each host got, and the cleanup of a workflow reads that of a script or of a task that has
-/// timed out. Other canceled actions have only the note, as in StackStorm.
+/// The cleanup of a workflow reads the output of a script, and of a task that has timed out. Other canceled actions on the
+/// node have only the note, as in StackStorm.
 fn keeps_output(canceled: &Execution) -> bool {
     let is_step = canceled.registered_action() != canceled.action;
-    canceled.remote_work.is_some() || is_step || canceled.cancel_mode == CancelMode::Timeout
+    is_step || canceled.cancel_mode == CancelMode::Timeout
 }
 
 /// Masks all secrets that are known by now, because a summary may have only a part of one.
