@@ -124,6 +124,14 @@ impl DurableHost<'_> {
         }
         // Output that isn't read meanwhile would block the connection.
         let mut ended = pin!(futures::future::maybe_done(self.read_to_end(channel)));
+        let mut claim = pin!(is_stopped_by_another(session, script));
+        let is_in_grace_period = tokio::select! {
+            is_stopped = &mut claim => is_stopped,
+            () = &mut ended => claim.await,
+        };
+        if is_in_grace_period {
+            let _ = timeout(session.sweep.grace, &mut ended).await;
+        }
         let mut is_swept = false;
         // The first sweep may come before the script's first process.
         for _ in 0..2 {
@@ -151,6 +159,14 @@ impl DurableHost<'_> {
         }
         session.sweep.run(session.connection).await
     }
+}
+
+/// Tells the host that the script is being stopped. Returns `true` if the host or a node has begun that before, so that
+/// its processes are in their grace period.
+async fn is_stopped_by_another(session: HostSession<'_>, script: &StartedScript) -> bool {
+    let claim = format!("cd {}/{} && ! mkdir stopping && [ -d stopping ]", script.parent, script.name);
+    let answer = timeout(EXIT_TIMEOUT, step::run(session.connection, &claim)).await;
+    answer.ok().flatten().is_some_and(|answer| answer.code == Some(0))
 }
 
 /// Returns `true` if the host confirms that no process is left. One without `/proc` can only signal the script itself.

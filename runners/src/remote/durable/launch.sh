@@ -74,13 +74,20 @@ sweep() {
         /bin/sh -c "$s_sweep_without_root; $s_sweep"
 }
 
-enforce_limit() {
-    exec >/dev/null 3<&- 4<&-
-    trap '' HUP INT TERM
-    while [ $(((s_now - s_began) / 100)) -lt "$s_limit" ]; do
+# Waits until $1 seconds have passed since the script began.
+await_second() {
+    while [ $(((s_now - s_began) / 100)) -lt "$1" ]; do
         sleep 1
         read_clock
     done
+}
+
+# Whoever creates `stopping` first, this shell or a node, sends SIGTERM. A second one would end the script's cleanup.
+enforce_limit() {
+    exec >/dev/null 3<&- 4<&-
+    trap '' HUP INT TERM
+    await_second "$s_limit"
+    mkdir "$s_dir/stopping" || [ ! -d "$s_dir/stopping" ] || await_second $((s_limit + s_grace / 100 + 1))
     true >"$s_ends/overdue"
     sweep || true >"$s_ends/stuck"
 }
@@ -93,7 +100,8 @@ follow() {
 }
 
 # Interrupts the wait for the output, because a daemon may hold it open. That is once it has been silent for about a second,
-# and at the latest after a minute, or after half of the time that is left.
+# and at the latest after a minute, or after half of the time that is left. Processes that a node is stopping may print
+# during their whole grace period.
 limit_wait() {
     exec >/dev/null
     read_clock
@@ -103,7 +111,8 @@ limit_wait() {
     while pause && s_size=$(wc -c "$s_dir/stdout" "$s_dir/stderr"); do
         if [ "$s_size" = "$s_last" ]; then s_silent=$((s_silent + 1)); else s_last=$s_size s_silent=0; fi
         read_clock
-        if [ $s_silent = 4 ] || [ $(((s_now - s_since) / 100)) -gt $s_most ]; then break; fi
+        if [ -e "$s_dir/stopping" ] && [ $((s_now - s_since)) -lt "$s_grace" ]; then continue; fi
+        if [ $s_silent -ge 4 ] || [ $(((s_now - s_since) / 100)) -gt $s_most ]; then break; fi
     done
     while kill -s USR1 $$; do sleep 1; done
 }

@@ -67,6 +67,7 @@ impl Program {
             ("s_blocks", launch.output_bytes.div_ceil(BLOCK_BYTES).to_string()),
             ("s_end_bytes", END_BYTES.to_string()),
             ("s_limit", task.timeout.as_secs().min(i32::MAX as u64).to_string()),
+            ("s_grace", (launch.grace.as_millis() / 10).to_string()),
             ("s_sweep", sweep::code()),
             ("s_sweep_first", if task.command.may_use_sudo() { String::new() } else { sweep(Mode::First) }),
             ("s_sweep_final", sweep(Mode::Final)),
