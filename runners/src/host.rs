@@ -183,6 +183,8 @@ pub struct Host {
     pub users: RunAs,
     /// Environment of the node, which actions inherit.
     pub environment: Environment,
+    /// The first bash in the node's search path.
+    pub bash: Option<String>,
     pub python: PythonHost,
     pub http: Connector,
     pub ssh: SshClient,
@@ -201,6 +203,7 @@ impl Host {
             groups: Arc::new(groups),
             users: RunAs::find(&settings.system_user, options.system_user_required, options.isolate),
             environment: own_environment(),
+            bash: find_bash(),
             python: PythonHost::new(options.python.clone(), options.api.common_variables(settings)),
             http: Connector::default(),
             ssh: SshClient::new(options.ssh.clone()),
@@ -218,4 +221,9 @@ impl Host {
         let made = tokio::task::spawn_blocking(move || groups.make(&name));
         made.await.map_err(std::io::Error::other)?.map(Some)
     }
+}
+
+fn find_bash() -> Option<String> {
+    let path = std::env::var("PATH").ok()?;
+    path.split(':').map(|directory| format!("{directory}/bash")).find(|file| std::path::Path::new(file).is_file())
 }

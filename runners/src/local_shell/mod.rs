@@ -3,6 +3,7 @@
 mod chosen_python;
 mod packages;
 mod shebang;
+mod step;
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -32,10 +33,8 @@ impl Runner for LocalShell {
             let command = text(&run.parameters.runner, "cmd").unwrap_or_default().to_owned();
             return execute(run, &command, false).await;
         }
-        if let Some(step) = StepScript::of(run.action) {
-            let interpreter = step.interpreter();
-            let command = format!("{interpreter} {}", quote(&run.add_script(step).to_string_lossy()));
-            return execute(run, &command, false).await;
+        if let Some(script) = StepScript::of(run.action) {
+            return Box::pin(step::run(run, script)).await;
         }
         let pack_directory = run.pack_directory().await?;
         let directory = run.content_directory(&pack_directory).await?;

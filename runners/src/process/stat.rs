@@ -52,7 +52,10 @@ mod tests {
             Stat::parse(&format!("7 (a) Z) {state} 1 6 5 0 -1 4194304 90 0 0 0 0 0 0 0 20 0 {threads} 0 4711 0 0\n"))
         };
         let [parent, group, session] = [1, 6, 5].map(Pid::from_raw);
-        assert_eq!(parse("Z", 1), Some(Stat { has_ended: true, parent, group, session, is_sudo: false, started_at: 4711 }));
+        assert_eq!(
+            parse("Z", 1),
+            Some(Stat { has_ended: true, parent, group, session, is_sudo: false, started_at: 4711 })
+        );
         assert!(!parse("Z", 2).unwrap().has_ended && !parse("S", 1).unwrap().has_ended);
         assert_eq!(Stat::parse(""), None);
     }

@@ -19,6 +19,7 @@ use super::workspace::Workspace;
 use crate::attempt_files::OUTPUT_VARIABLE;
 use crate::process::spawn::Environment;
 use crate::shell::args::quote;
+use crate::shell::step_variables::EXECUTION_VARIABLE;
 use crate::shell::sudo::NO_INPUT;
 
 /// Keeps the labeled shell from replacing itself with sudo, and from ending with the connection. Children don't inherit it.
@@ -26,6 +27,8 @@ const KEEP_SHELL: &str = "trap : PIPE; ";
 /// Lets the command outlive its terminal. A hangup reaches only the session's leader, as long as that stays.
 /// A sweep recognizes this shell by its label, [`KEEP_SHELL`] and this text, and ends it last.
 const KEEP_SESSION: &str = "trap : HUP; ";
+/// Lets a shell that waits for a step outlive the signals which the script sends to its own group, as with `kill 0`.
+const OUTLIVE_STEP: &str = "trap : HUP INT QUIT TERM USR1 USR2; ";
 /// Undoes the login shell's `exec`. At level 0, root's bash would take itself for sshd's shell, and read `.bashrc` again.
 const KEEP_LEVEL: &str = r#"[ "$SHLVL" != 0 ] || SHLVL=1; "#;
 /// Begins root's command. With `use_pty`, it has another terminal than sudo, which signals all its processes at a hangup.
@@ -83,7 +86,7 @@ impl Mentions {
 
 impl Command {
     /// The variable by which a [sweep](super::sweep) finds the processes of an execution.
-    pub const MARK: &str = "ST2_ACTION_EXECUTION_ID";
+    pub const MARK: &str = EXECUTION_VARIABLE;
 
     pub const fn may_use_sudo(&self) -> bool {
         self.sudo || self.mentions.sudo
@@ -116,10 +119,11 @@ impl Command {
         let mut text = self.in_directory(workspace);
         if self.mentions.output_directory {
             // The login user fetches and removes the files. A hard link would give away the file that it leads to.
+            let command = format!("eval {}", quote(&text));
             text = format!(
-                "(eval {}); code=$?; find {} \\( -type d -o -type f -links 1 \\) -exec chown -h \"$SUDO_UID\" {{}} + \
+                "{}; code=$?; find {} \\( -type d -o -type f -links 1 \\) -exec chown -h \"$SUDO_UID\" {{}} + \
                  2>/dev/null; exit $code",
-                quote(&text),
+                if workspace.has_step() { waiting_for_step(&command) } else { format!("({command})") },
                 workspace.output()
             );
         }
@@ -132,9 +136,13 @@ impl Command {
             if wants_terminal && !self.mentions.hangup { (FIND_TERMINALS, IGNORE_HANGUP) } else { ("", "") };
         let after = if wants_terminal { SPARE_BACKGROUND_JOBS } else { "" };
         let (sudo, environment) = (self.sudo_program(wants_terminal), call.environment_option());
-        let script = format!(
-            "{label}{KEEP_SHELL}{KEEP_SESSION}{KEEP_LEVEL}{before}{sudo} {environment} -- bash -c {hangup}{ARGUMENT}{after}"
-        );
+        let command = format!("{sudo} {environment} -- bash -c {hangup}{ARGUMENT}");
+        let command = match (workspace.has_step(), wants_terminal) {
+            (false, _) => command,
+            (true, false) => waiting_for_step(&format!("exec {command}")),
+            (true, true) => format!("{OUTLIVE_STEP}{command}"),
+        };
+        let script = format!("{label}{KEEP_SHELL}{KEEP_SESSION}{KEEP_LEVEL}{before}{command}{after}");
         Line { wants_terminal, stdin: self.password_line(), ..Line::in_sh(&script, &text) }
     }
 
@@ -152,10 +160,16 @@ impl Command {
     fn in_directory(&self, workspace: &Workspace<'_>) -> String {
         let directory = if self.quote_cwd { quote(&self.cwd) } else { self.cwd.clone() };
         let script = workspace.script_call().unwrap_or_default();
-        // A shell that stayed would be ended by the script's `kill 0`, and report that instead of the script's exit code.
-        let exec = if workspace.has_step() && !self.may_use_sudo() { "exec " } else { "" };
+        let mut command = format!("{script}{}", self.text);
+        if workspace.has_step() {
+            command = format!("exec {command}");
+            // If the script replaced itself with sudo, the login user couldn't see its mark any more.
+            if self.mentions.sudo && !self.sudo {
+                command = format!("exec /bin/sh -c {}", quote(&waiting_for_step(&command)));
+            }
+        }
         // After `&&`, an empty command is an error.
-        workspace.localize(&format!("cd {directory} || exit; : && {exec}{script}{}", self.text))
+        workspace.localize(&format!("cd {directory} || exit; : && {command}"))
     }
 
     fn label(&self) -> String {
@@ -191,6 +205,12 @@ impl Command {
         // fish reads a backslash as other shells do only outside of quotes.
         format!("export {}\n", pairs.join(" ").replace('\\', r"'\\'")).into()
     }
+}
+
+/// Runs a command that replaces its shell with a step, in a subshell. The shell that stays passes on the script's exit code,
+/// and doesn't add a message such as "Terminated" to its output.
+fn waiting_for_step(command: &str) -> String {
+    format!("{OUTLIVE_STEP}exec 9>&2 2>/dev/null; (exec 2>&9 9>&-; {command})")
 }
 
 #[cfg(test)]

@@ -45,6 +45,7 @@ use crate::process::spawn::Environment;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::execute::{parameter_variables, script_arguments, text, user_environment};
 use crate::shell::step_script::StepScript;
+use crate::shell::step_variables;
 use command::{Command, Mentions};
 use fan_out::on_hosts;
 use host_task::HostTask;
@@ -83,7 +84,12 @@ impl Runner for RemoteShell {
             return Ok(AttemptOutcome::new(model::Status::Succeeded, earlier));
         }
         user_environment(parameters, &mut command.environment)?;
-        command.environment.extend(parameter_variables(run, false)?);
+        let mut variables = parameter_variables(run, false)?;
+        if script.as_ref().is_some_and(Script::is_step) {
+            step_variables::check(&variables)?;
+            variables = step_variables::carriers(&variables);
+        }
+        command.environment.extend(variables);
         if command.is_raw {
             check_raw(run, &command)?;
         } else {

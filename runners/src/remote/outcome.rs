@@ -7,7 +7,7 @@ use model::{FileRef, Json, JsonMap, Status};
 use serde_json::{Value, json};
 
 use crate::runner::AttemptOutcome;
-use crate::shell::outcome::{OutputForm, TIMEOUT_CODE, shell_result};
+use crate::shell::outcome::{OutputForm, STOPPED_CODE, STOPPED_TEXT, TIMEOUT_CODE, shell_result};
 
 /// Exit code for a host that could not be reached, as with ssh.
 const CONNECTION_CODE: i32 = 255;
@@ -90,7 +90,7 @@ impl HostOutcome {
                 true,
                 Some(format!("Failed executing command on host \"{host}\" Command didn't finish in {seconds} seconds")),
             ),
-            CommandEnd::Stopped => (-1, false, Some("the execution was stopped".to_owned())),
+            CommandEnd::Stopped => (STOPPED_CODE, false, Some(STOPPED_TEXT.to_owned())),
             CommandEnd::RejectedByShell => {
                 (CONNECTION_CODE, false, Some("The login shell rejected the command.".to_owned()))
             }

@@ -16,6 +16,9 @@ use crate::shell::step_script::StepScript;
 /// Maximum size of a script with its libraries, which are held in memory.
 const MAX_UPLOAD_BYTES: u64 = 256 * 1024 * 1024;
 
+/// Keeps a `bash -c` in a step from taking itself for sshd's shell, and reading `.bashrc`. bash lowers the level at `exec`.
+const NESTED_LEVEL: &str = "export SHLVL=2; ";
+
 /// Files to copy into a directory on each host.
 pub struct Script {
     /// The parameter `dir`, unless it has its default. Each execution gets a directory below it.
@@ -68,7 +71,7 @@ impl Script {
     pub fn of_step(step: &StepScript) -> Self {
         let file = |path: String, text: String| File { path, bytes: text.into() };
         // The script stays as it is, so that errors have its line numbers.
-        let launcher = format!("exec {} \"${{0%/*}}/{}\"\n", step.interpreter(), StepScript::FILE);
+        let launcher = format!("{NESTED_LEVEL}{}", step.launcher());
         let files = vec![file("start".to_owned(), launcher), file(StepScript::FILE.to_owned(), step.text.clone())];
         let mentions = Mentions::find([step.text.as_bytes()]);
         Self { parent: None, directories: Vec::new(), files, mentions, digest: String::new(), is_step: true }

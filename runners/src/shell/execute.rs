@@ -1,20 +1,14 @@
 //! Execution of command lines for the shell runners.
 
-use std::io::Write;
-use std::os::fd::OwnedFd;
-use std::time::Duration;
-
 use model::Object;
 use serde_json::Value;
-use tokio::sync::watch;
 
 use super::args::script_variables;
 use super::outcome;
-use super::sudo::RunAs;
+use super::program::{Program, Surroundings};
+use super::sudo::{Line, RunAs};
 use crate::attempt_files::FileOwner;
-use crate::blocking_read;
 use crate::process::spawn::Environment;
-use crate::process::{AttemptCgroup, Command, Limits, Pipes, supervise};
 use crate::runner::{Attempt, AttemptError, AttemptOutcome};
 
 /// Default of the parameter `timeout` in seconds, the same as in StackStorm.
@@ -23,68 +17,58 @@ const DEFAULT_TIMEOUT: u64 = 60;
 /// Linux's `MAX_ARG_STRLEN`.
 const MAX_VARIABLE_BYTES: usize = 128 * 1024;
 
-const CWD_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
-
 /// Runs a command line with the runner parameters `cwd`, `env`, `sudo`, `sudo_password` and `timeout`.
 pub async fn execute(run: &mut Attempt<'_>, command: &str, debug: bool) -> Result<AttemptOutcome, AttemptError> {
-    let parameters = &run.parameters.runner;
-    let sudo = parameters.get("sudo").and_then(Value::as_bool).unwrap_or(false);
-    let password = parameters.get("sudo_password").and_then(Value::as_str);
-    let timeout = timeout_seconds(parameters);
-    let limited = limited_users(run, sudo).await?;
-    let users = limited.as_ref().unwrap_or(&run.host.users);
-    if !sudo {
-        users.check()?;
-    }
-    let line = users.line(command, sudo, password);
+    let account = Account::of(run).await?;
+    let line = account.line(command);
     let mut given = Environment::new();
-    user_environment(parameters, &mut given)?;
+    user_environment(&run.parameters.runner, &mut given)?;
     given.extend(parameter_variables(run, line.uses_sudo)?);
-    let mut environment = run.host.environment.clone();
-    users.add_variables(given, sudo, &mut environment);
-    run.prepare_files(FileOwner::new(line.user.as_ref(), line.uses_sudo)).await?;
-    environment.extend(run.environment(debug).await?);
-    if line.uses_sudo {
-        users.list_kept_variables(&mut environment);
+    let environment = account.prepare(run, &line, given, debug).await?;
+    let surroundings = Surroundings::prepare(run).await?;
+    let process = surroundings.spawn(Program::in_shell(line.shell, &line.command, environment), &line)?;
+    surroundings.finish(run, process, outcome::ending).await
+}
+
+/// The user that an attempt runs as, according to the runner parameters `sudo` and `sudo_password`.
+pub struct Account {
+    users: RunAs,
+    sudo: bool,
+    password: Option<String>,
+}
+
+impl Account {
+    pub async fn of(run: &Attempt<'_>) -> Result<Self, AttemptError> {
+        let parameters = &run.parameters.runner;
+        let sudo = parameters.get("sudo").and_then(Value::as_bool).unwrap_or(false);
+        let users = limited_users(run, sudo).await?.unwrap_or_else(|| run.host.users.clone());
+        if !sudo {
+            users.check()?;
+        }
+        Ok(Self { users, sudo, password: text(parameters, "sudo_password").map(str::to_owned) })
     }
-    let group = run.host.group(run.execution.id.to_string()).await?;
-    let cwd = match text(&run.parameters.runner, "cwd") {
-        Some(cwd) => Some(run.directory(cwd).await),
-        None => None,
-    };
-    if let Some(cwd) = &cwd {
-        check_directory(cwd).await?;
+
+    pub fn line(&self, command: &str) -> Line {
+        self.users.line(command, self.sudo, self.password.as_deref())
     }
-    let (pipes, stdout, stderr) = Pipes::open(line.user.as_ref())?;
-    let mut descriptors = vec![(stdout, 1), (stderr, 2)];
-    if let Some(input) = &line.stdin {
-        descriptors.push((filled_pipe(input)?, 0));
+
+    /// Gives the attempt's files to the user of a line, and returns its environment, with the `given` variables.
+    pub async fn prepare(
+        &self,
+        run: &mut Attempt<'_>,
+        line: &Line,
+        given: Environment,
+        debug: bool,
+    ) -> Result<Environment, AttemptError> {
+        let mut environment = run.host.environment.clone();
+        self.users.add_variables(given, self.sudo, &mut environment);
+        run.prepare_files(FileOwner::new(line.user.as_ref(), line.uses_sudo)).await?;
+        environment.extend(run.environment(debug).await?);
+        if line.uses_sudo {
+            self.users.list_kept_variables(&mut environment);
+        }
+        Ok(environment)
     }
-    // The shell's error messages begin with this name.
-    let name = line.shell.rsplit('/').next().unwrap_or(line.shell);
-    let command = Command {
-        program: line.shell.to_owned(),
-        args: vec![name.to_owned(), "-c".to_owned(), line.command],
-        environment,
-        descriptors,
-        join: group.as_ref().map(AttemptCgroup::join_files).unwrap_or_default(),
-        directory: cwd,
-        user: line.user,
-    };
-    let mut child = command.spawn()?;
-    let limits = Limits {
-        timeout: Some(Duration::from_secs(timeout)),
-        grace: run.host.options.kill_grace,
-        output: run.host.options.output_limit,
-    };
-    let never_waits = watch::channel(false).1;
-    let finished = supervise(&mut child, pipes, limits, &mut run.stop, &run.live, never_waits).await?;
-    let by_force = finished.timed_out || finished.stopped.is_some();
-    let mut ending = outcome::ending(finished, timeout, outcome::OutputForm::of(run));
-    if let Some(group) = group {
-        outcome::out_of_memory(&mut ending, group.end(by_force).await);
-    }
-    Ok(ending)
 }
 
 /// Returns `true` if the command passes through sudo, which sets its own search path.
@@ -155,33 +139,4 @@ fn add_variables(given: &Object, environment: &mut Environment) -> Result<(), At
         environment.insert(name.clone(), value.clone());
     }
     Ok(())
-}
-
-/// Fails with StackStorm's message if the node can't make `cwd` the working directory.
-async fn check_directory(cwd: &str) -> Result<(), AttemptError> {
-    let path = cwd.to_owned();
-    let check = move || -> std::io::Result<()> {
-        if !std::fs::metadata(&path)?.is_dir() {
-            return Err(std::io::ErrorKind::NotADirectory.into());
-        }
-        Ok(rustix::fs::access(&path, rustix::fs::Access::EXEC_OK)?)
-    };
-    blocking_read::run_with_timeout(CWD_CHECK_TIMEOUT, check).await.map_err(|error| {
-        AttemptError(match error.kind() {
-            std::io::ErrorKind::NotFound => format!("[Errno 2] No such file or directory: '{cwd}'"),
-            std::io::ErrorKind::PermissionDenied => format!("[Errno 13] Permission denied: '{cwd}'"),
-            std::io::ErrorKind::NotADirectory => format!("[Errno 20] Not a directory: '{cwd}'"),
-            _ => format!("{cwd}: {error}"),
-        })
-    })
-}
-
-/// Returns the reading end of a pipe that holds `input`, which must be short enough for the pipe.
-fn filled_pipe(input: &str) -> std::io::Result<OwnedFd> {
-    let (reader, mut writer) = std::io::pipe()?;
-    if input.len() > 4096 {
-        return Err(std::io::Error::new(std::io::ErrorKind::InvalidInput, "the sudo password is too long"));
-    }
-    writer.write_all(input.as_bytes())?;
-    Ok(reader.into())
 }

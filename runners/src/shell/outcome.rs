@@ -11,6 +11,10 @@ use crate::stop::StopReason;
 pub const TIMEOUT_CODE: i32 = -9;
 const TERMINATED_CODE: i32 = -15;
 
+/// Exit code and error of a step's script, or of a command on a host, whose execution was stopped.
+pub const STOPPED_CODE: i32 = -1;
+pub const STOPPED_TEXT: &str = "the execution was stopped";
+
 /// Returns the error of an action that was stopped after its timeout, as in StackStorm.
 pub fn timeout_text(seconds: u64) -> String {
     format!("Action failed to complete in {seconds} seconds")

@@ -1,12 +1,18 @@
-//! The script of a workflow's step, which has no file in its pack.
+//! The script of a workflow's step, which has no file in its pack. It starts in the same way on the node and on hosts.
 
 use model::Action;
 
 use super::args::quote;
+use super::step_variables::StepNames;
+
+/// Name of the interpreter of scripts without `#!`, and its options.
+pub const BASH: &str = "bash";
+const BASH_OPTIONS: [&str; 2] = ["-euo", "pipefail"];
 
 #[derive(Debug, Clone)]
 pub struct StepScript {
     pub text: String,
+    pub names: StepNames,
 }
 
 impl StepScript {
@@ -14,17 +20,32 @@ impl StepScript {
     pub const FILE: &str = "step";
 
     pub fn of(action: &Action) -> Option<Self> {
-        Some(Self { text: action.step_script()?.to_owned() })
+        Some(Self { text: action.step_script()?.to_owned(), names: StepNames::of(action) })
     }
 
-    /// Returns the quoted words before the file in a command line. The file itself isn't executed: that fails while a process
-    /// that another thread is starting still has it open.
-    pub fn interpreter(&self) -> String {
-        match self.text.lines().next().and_then(|line| line.strip_prefix("#!")) {
-            Some(line) => {
-                Vec::from_iter(line.trim().splitn(2, char::is_whitespace).map(|word| quote(word.trim()))).join(" ")
-            }
-            None => "bash -euo pipefail".to_owned(),
-        }
+    /// Returns the program that reads the file, and the arguments before that. The file itself isn't executed: that fails
+    /// on a `noexec` mount, and while a process that another thread is starting still has it open.
+    pub fn interpreter(&self) -> (&str, Vec<&str>) {
+        let Some(line) = self.text.lines().next().and_then(|line| line.strip_prefix("#!")).map(str::trim) else {
+            return (BASH, BASH_OPTIONS.into());
+        };
+        line.split_once(char::is_whitespace).map_or((line, Vec::new()), |(program, rest)| (program, vec![rest.trim()]))
+    }
+
+    /// Returns a program for `/bin/sh` that gives the script its [carried variables](super::step_variables), and replaces
+    /// itself with the interpreter. Its `$0` must be a path in the script's directory. It contains no value.
+    pub fn launcher(&self) -> String {
+        let (program, arguments) = self.interpreter();
+        let arguments = Vec::from_iter(arguments.into_iter().map(quote)).join(" ");
+        let assignments = self.names.assignments();
+        let start = if program == BASH && self.names.contains("PATH") {
+            // The step's search path may choose another bash, but needn't have one.
+            format!(
+                r#"set -- "$(command -v bash || echo bash)"; {assignments}! command -v bash >/dev/null || set -- bash; exec "$1""#
+            )
+        } else {
+            format!("{assignments}exec {}", quote(program))
+        };
+        self.names.with_free_names(format!(r#"{start} {arguments} "${{0%/*}}/{}" </dev/null"#, Self::FILE))
     }
 }

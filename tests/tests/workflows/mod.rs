@@ -26,6 +26,7 @@ mod rights;
 mod secrets;
 mod silent_failures;
 mod start_policies;
+mod step_contract;
 mod untrusted;
 mod upgrade_review;
 mod waits;
