@@ -79,7 +79,7 @@ def reading_earlier_steps() -> Iterator[Usage]:
     for name, template in READS.items():
         for place in ("loop", "nested"):
             ref = f"new.{identifier('steps_read', place, name)}"
-            note = {"env": {"V": template}, "run": f'echo "$V" >>/tmp/{ref}'}
+            note: dict[str, Json] = {"env": {"V": template}, "run": f'echo "$V" >>/tmp/{ref}'}
             each = {"name": "each", "for_each": [0, 1]} | (note if place == "loop" else {"steps": [{"name": "note"} | note]})
             files = steps(ref, {}, *earlier, each, {"name": "show", "run": f"cat /tmp/{ref}"})
             yield Usage(f"steps/read/{place}/{name}", PLAIN, run(ref), files, SINCE)
