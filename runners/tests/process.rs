@@ -189,9 +189,10 @@ async fn dropped_process_is_reaped() {
     assert_eq!(dropped.iter().filter(|pid| is_there(pid)).count(), 0, "they stay as zombies");
 }
 
+/// Leaves out the pages of the program itself, of which a first call can map many megabytes.
 fn resident_kib() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap();
-    let line = status.lines().find(|line| line.starts_with("VmRSS")).unwrap();
+    let line = status.lines().find(|line| line.starts_with("RssAnon")).unwrap();
     line.split_whitespace().nth(1).unwrap().parse().unwrap()
 }
 
