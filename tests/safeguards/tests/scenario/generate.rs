@@ -118,7 +118,9 @@ pub fn generate(seed: u64) -> Scenario {
     if dice.chance(50) {
         dice.add_hosts(&mut scenario);
     }
-    dice.add_item_edits(&mut scenario);
+    if dice.chance(dice.by_theme([0, 60, 0, 0, 0])) {
+        dice.add_item_edits(&mut scenario);
+    }
     scenario
 }
 
@@ -371,23 +373,41 @@ impl Dice {
         }
     }
 
-    /// Adds a run that fails before its last items have started, and re-runs that edit its parameters.
+    /// Begins with a run that fails before its last items have started, and with re-runs that edit its parameters.
     fn add_item_edits(&mut self, scenario: &mut Scenario) {
-        if scenario.workflows.values().flat_map(|workflow| workflow.tasks.values()).all(|task| task.items.is_none()) {
+        let Some(workflow) = scenario.workflows.get_mut(WORKFLOWS[0]) else { return };
+        let is_orquesta = workflow.language == Language::Orquesta;
+        // An approval at the start guards the other tasks.
+        let Some(task) = workflow.tasks.get_mut("a").filter(|task| !matches!(task.does, Job::Approve(_))) else {
             return;
-        }
+        };
+        *task = Task {
+            does: if matches!(task.does, Job::Call(_)) { task.does.clone() } else { Job::Work(Behavior::Hold) },
+            items: Some(3),
+            batch: is_orquesta.then_some(1),
+            concurrency: (!is_orquesta).then_some(1),
+            ..Task::default()
+        };
         let user = User::Admin;
-        scenario.steps.push(Step::Run { user, action: WORKFLOWS[0].to_owned(), host: self.host(), way: Way::Api });
+        let mut steps = vec![Step::Run { user, action: WORKFLOWS[0].to_owned(), host: self.host(), way: Way::Api }];
         for _ in 0..2 {
             let any = self.below(EDITABLE.len());
             let edit = Some(Edit::Parameter(self.one_of(&[0, 1, any, any])));
-            scenario.steps.extend([
+            steps.extend([
                 Step::Decide { user: User::Approver, pick: 0, reject: false },
-                Step::Finish { pick: 0, fail: self.chance(80) },
+                Step::Finish { pick: 0, fail: true },
                 Step::Drain,
-                Step::RerunTask { user, pick: self.pick(), only_failed: self.chance(70), edit, also: None },
+                Step::RerunTask {
+                    user,
+                    pick: self.one_of(&[0, 0, 1, 2]),
+                    only_failed: self.chance(80),
+                    edit,
+                    also: None,
+                },
             ]);
         }
+        steps.push(Step::Drain);
+        scenario.steps.splice(0..0, steps);
     }
 
     /// Registers hosts, which then change.
