@@ -5,6 +5,7 @@ mod keys;
 mod locks;
 mod openssh_10;
 mod origins;
+mod reruns;
 mod results;
 mod sources;
 mod steps;

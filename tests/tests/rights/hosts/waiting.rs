@@ -204,6 +204,3 @@ async fn a_step_shows_its_approvers_plain_addresses_that_are_not_secret() -> Res
     assert_has(site.st2(&format!("inquiry get {id}"))?, expected);
     Ok(())
 }
-
-#[path = "reruns.rs"]
-mod reruns;
