@@ -325,6 +325,7 @@ async fn a_pause_that_was_shown_is_told_by_the_next_report() {
     let child = bench.running(Some(above)).await.id;
     let report = StatusReport {
         is_untrusted: false,
+        is_steps: false,
         marks: Default::default(),
         execution: child,
         status: workflow::orquesta::Status::Paused,
