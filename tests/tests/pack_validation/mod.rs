@@ -2,6 +2,7 @@
 //!
 //! `valid.txt` is a pack without findings, and `mistakes.txt` adds files to it. `hints.txt` is a pack with only hints.
 //! `step_values.txt` is a pack whose steps compare, print and convert values wrongly.
+//! `step_tests.txt` is one whose steps test values for texts that they never have.
 //! In each, `==> PATH` starts a file, and `!! SEVERITY CODE | TEXT AT THE COLUMN | PART OF THE MESSAGE` is a finding in the
 //! line above.
 
@@ -129,6 +130,16 @@ fn steps_that_would_miss_their_items_or_values_are_reported() -> Result<()> {
     let (is_valid, text) = validate(dir.path(), &[]);
     assert_reported(&expected, &text);
     assert!(is_valid && text.matches("actions/roll.yaml:").count() == expected.len(), "{text}");
+    Ok(())
+}
+
+#[test]
+fn tests_of_steps_that_look_for_the_wrong_text_are_reported() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let expected = unpack("step_tests.txt", dir.path())?;
+    let (is_valid, text) = validate(dir.path(), &[]);
+    assert_reported(&expected, &text);
+    assert!(is_valid && text.lines().filter(|line| line.ends_with(']')).count() == expected.len(), "{text}");
     Ok(())
 }
 

@@ -26,6 +26,17 @@ def timer(kind: str, **parameters: Json) -> Files:
     return JOB | rule("ops.tick", "ops.job", {}, trigger={"type": f"core.st2.{kind}", "parameters": parameters})
 
 
+def after_status(test: str) -> Files:
+    then = {"name": "then", "if": f"{{{{ steps.go.status {test} }}}}", "run": "date"}
+    return steps("ops.flow", {}, {"name": "go", "allow_failure": True, "run": "date"}, then, output={})
+
+
+def for_some_hosts(items: str, condition: str) -> Files:
+    go = {"name": "go", "if": f"{{{{ {condition} }}}}", "host": "{{ item }}", "run": "uptime"}
+    hosts = {"hosts": {"type": "array", "format": "host", "required": True}}
+    return steps("ops.flow", hosts, {"name": "each", "for_each": items, "steps": [go]}, output={})
+
+
 PACKS: dict[str, Files] = {
     "command": JOB,
     "unquoted-parameter": command("ops.job", "ls {{ v }}", V),
@@ -86,6 +97,15 @@ PACKS: dict[str, Files] = {
     ),
     "steps-with-price": steps("ops.flow", V, {"name": "ask", "approve": {"title": "Pay ${{ v }}?"}}, output={}),
     "steps-with-dollar": steps("ops.flow", V, {"name": "go", "env": {"V": "${{ v }}"}, "run": 'echo "$V"'}),
+    "steps-with-status": after_status("== 'succeeded'"),
+    "steps-with-spare-status": after_status("in ['failed', 'timeout']"),
+    "steps-with-unknown-status": after_status("== 'success'"),
+    "steps-for-address": for_some_hosts("{{ hosts }}", "item == 'web1' or 'web2' in hosts"),
+    "steps-for-host-name": for_some_hosts("group:web", "item == 'web1'"),
+    "steps-for-group": for_some_hosts("{{ hosts }}", "'group:prod' in hosts"),
+    "steps-unless-empty": steps(
+        "ops.flow", {"v": {"type": "string"}}, {"name": "go", "if": "{{ v != '' }}", "run": "date"}, output={}
+    ),
     "steps-on-hosts": steps(
         "ops.flow",
         {},

@@ -6,6 +6,8 @@ mod after_fail;
 mod chain;
 mod config_keys;
 mod failures;
+mod fixed_tests;
+mod host_items;
 mod inquiries;
 mod jinja_names;
 mod loops;
@@ -13,6 +15,7 @@ mod mistral;
 mod orquesta;
 mod shared_paths;
 mod steps;
+mod text_tests;
 mod values;
 mod waits;
 

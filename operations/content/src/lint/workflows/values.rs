@@ -9,6 +9,8 @@ use model::Object;
 use serde_json::Value;
 use workflow::steps::{Body, Step, Steps};
 
+use super::fixed_tests::{self, Known};
+use super::host_items::HostItems;
 use crate::lint::code::each_template;
 use crate::lint::findings::{Findings, Place};
 use crate::lint::report::{Code, Severity};
@@ -18,7 +20,14 @@ pub fn check(steps: &Steps, fields: &Object, file: &Place, findings: &mut Findin
     let schemas = fields.get("parameters").and_then(Value::as_object).into_iter().flatten();
     let mut variables = BTreeMap::from_iter(schemas.map(|(name, schema)| (name.as_str(), parameter_type(schema))));
     variables.insert("steps", Type::record(steps.all().map(|step| (step.name.as_str(), step_type(step)))));
-    let scope = Scope { variables: &variables, item: Type::Unknown, tested: Vec::new(), is_conditional: false };
+    let scope = Scope {
+        steps,
+        variables: &variables,
+        item: Type::Unknown,
+        host_items: None,
+        tested: Vec::new(),
+        is_conditional: false,
+    };
     for step in steps.lists().flat_map(|(_, list)| list) {
         scope.check_step(step, file, findings);
     }
@@ -75,8 +84,10 @@ enum Use {
 
 #[derive(Clone)]
 struct Scope<'a> {
+    steps: &'a Steps,
     variables: &'a BTreeMap<&'a str, Type>,
     item: Type,
+    host_items: Option<HostItems>,
     /// The variables that an `if` around this place reads.
     tested: Vec<String>,
     /// Set below any `if`, which may know by other means that a parameter has a value.
@@ -109,6 +120,7 @@ impl Scope<'_> {
             inner.check(list, Use::Script, &place.at("for_each"), findings);
             inner.check_is_set(list, "[]", &place.at("for_each"), findings);
             inner.item = inner.item_type(list);
+            inner.host_items = HostItems::of(list, self.steps);
         }
         match &step.body {
             Body::Run { fields, .. } => {
@@ -145,6 +157,8 @@ impl Scope<'_> {
             for remark in review(text, &|name| self.type_of(name)).remarks {
                 self.report(&remark, purpose, place, findings);
             }
+            let known = Known { steps: self.steps, items: self.host_items, type_of: &|name| self.type_of(name) };
+            fixed_tests::check(text, &known, place, findings);
         });
     }
 

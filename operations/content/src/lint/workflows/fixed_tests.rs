@@ -1,0 +1,112 @@
+//! Tests in the templates of steps that look for a text which their value doesn't have. A step is then skipped, or runs
+//! despite its `if`, and the workflow succeeds.
+
+use std::net::IpAddr;
+
+use expr::workflow::steps::Type;
+use model::host::is_name;
+use model::host::selector::Selector;
+use workflow::steps::Steps;
+
+use super::host_items::HostItems;
+use super::text_tests::{Relation, TextTest, Tokens};
+use crate::lint::findings::{Findings, Place};
+use crate::lint::report::{Code, Severity};
+
+const STATUSES: [&str; 4] = ["succeeded", "failed", "skipped", "not_started"];
+
+/// What is known at the place of a template.
+pub struct Known<'a> {
+    pub steps: &'a Steps,
+    pub items: Option<HostItems>,
+    pub type_of: &'a dyn Fn(&str) -> Type,
+}
+
+pub fn check(template: &str, known: &Known<'_>, place: &Place, findings: &mut Findings) {
+    let tokens = Tokens::of(template);
+    let tests = tokens.tests();
+    for test in tests.iter().take_while(|_| budget::check_time().is_ok()) {
+        let is_also_tested_for =
+            |text: &str| tests.iter().any(|other| other.subject == test.subject && other.text == text);
+        if test.text.is_empty() && known.may_be_unset_text(test) && !tokens.asks_for_value(test.subject) {
+            let name = test.subject;
+            let message = format!(
+                "Without a value, the parameter \"{name}\" is none, which doesn't equal ''. Compare {name} | default('') \
+                 instead."
+            );
+            findings.hint(Code::UnsetParameter, place.word(name), message);
+        } else if let Some((severity, message)) =
+            status(test, &is_also_tested_for).or_else(|| known.host(test, &is_also_tested_for))
+        {
+            findings.add(severity, Code::TypeMismatch, place.word(test.subject), message);
+        }
+    }
+}
+
+fn status(test: &TextTest<'_>, is_also_tested_for: &dyn Fn(&str) -> bool) -> Option<(Severity, String)> {
+    let step = test.subject.strip_prefix("steps.")?.strip_suffix(".status")?;
+    if step.contains('.') || test.relation != Relation::Equals || STATUSES.contains(&test.text) {
+        return None;
+    }
+    // Beside a real status, as in `in ['failed', 'timeout']`, the other one is only needless.
+    let severity = if STATUSES.into_iter().any(is_also_tested_for) { Severity::Hint } else { Severity::Warning };
+    let message = format!(
+        "The status of a step is never '{}'. Write 'succeeded', 'failed', 'skipped' or 'not_started'.",
+        test.text
+    );
+    Some((severity, message))
+}
+
+impl Known<'_> {
+    fn may_be_unset_text(&self, test: &TextTest<'_>) -> bool {
+        let found = (self.type_of)(test.subject);
+        test.relation == Relation::Equals
+            && matches!(found, Type::Optional(_))
+            && matches!(found.when_set(), Type::Text | Type::Unknown)
+    }
+
+    fn host(&self, test: &TextTest<'_>, is_also_tested_for: &dyn Fn(&str) -> bool) -> Option<(Severity, String)> {
+        let TextTest { subject, relation, text } = *test;
+        let is_among = |names: &[String]| names.iter().any(|name| name == subject);
+        let is_text = is_among(&self.steps.host_lists);
+        let hosts = match relation {
+            Relation::Equals if subject == "item" => self.items?,
+            Relation::Equals if is_text => HostItems::Chosen,
+            Relation::Contains if is_among(&self.steps.host_parameters) => HostItems::Chosen,
+            _ => return None,
+        };
+        if hosts == HostItems::Mixed || is_also_tested_for(&format!("host:{text}")) {
+            return None;
+        }
+        let right_test = |name: &str| match relation {
+            Relation::Equals => format!("{subject} == 'host:{name}'"),
+            Relation::Contains if is_text => format!("'host:{name}' in {subject} | list"),
+            Relation::Contains => format!("'host:{name}' in {subject}"),
+        };
+        if let Some(Selector::Group(_)) = Selector::parse(text) {
+            let message = format!(
+                "A group is replaced by its hosts, so \"{subject}\" never has '{text}'. Test for a host, as in {}, or let \
+                 the caller choose with another parameter.",
+                right_test("web1")
+            );
+            return Some((Severity::Warning, message));
+        }
+        if !is_name(text) || hosts == HostItems::Chosen && text.parse::<IpAddr>().is_ok() {
+            return None;
+        }
+        let right = right_test(text);
+        Some(if hosts == HostItems::Registered {
+            let message =
+                format!("The items of this loop have the form host:NAME, so none is '{text}'. Write {right}.");
+            (Severity::Warning, message)
+        } else if is_text && relation == Relation::Contains {
+            let message = format!(
+                "This searches the text of \"{subject}\", so it also finds '{text}' in a longer name. For a registered \
+                 host, write {right}."
+            );
+            (Severity::Hint, message)
+        } else {
+            (Severity::Hint, format!("'{text}' matches only a plain address. For a registered host, write {right}."))
+        })
+    }
+}
