@@ -164,6 +164,26 @@ async fn variables_output_and_exit_codes_are_the_same_everywhere() -> Result<()>
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn sudo_keeps_the_home_of_the_node_or_the_login_unless_the_step_sets_it() -> Result<()> {
+    let Some(site) = Site::start().await? else { return Ok(()) };
+    let script = "printenv HOME";
+    let steps =
+        [json!({"name": "kept", "run": script}), json!({"name": "set", "env": {"HOME": "/root"}, "run": script})];
+    site.add_workflows("home", |_| steps.to_vec()).await?;
+    let home = async |place: &str| {
+        let done = site.bed.ends(&format!("older.{place}_home"), json!({})).await?;
+        let output = &done["result"]["output"];
+        assert_eq!(output["set"][1], "/root", "{place}: {:#}", done["result"]);
+        anyhow::Ok(text(&output["kept"][1]))
+    };
+    assert_eq!(home("node_sudo").await?, std::env::var("HOME")?);
+    let of_login = home("host").await?;
+    assert_ne!(of_login, "/root");
+    assert_eq!(home("host_sudo").await?, of_login);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn stopped_script_keeps_its_output_and_all_its_processes_get_the_grace_period() -> Result<()> {
     let Some(site) = Site::start().await? else { return Ok(()) };
     let bed = &site.bed;
