@@ -1,5 +1,6 @@
 //! Re-runs a completed workflow from some of its tasks.
 
+mod changed_file;
 mod edits;
 mod rollback;
 
@@ -73,6 +74,7 @@ impl Workflows {
         let workflow = head.id;
         if head.execution != execution.id {
             Box::pin(self.require_possible(&head, &rerun)).await?;
+            Box::pin(self.require_same_files(execution, &rerun)).await?;
             Box::pin(self.require_rollback_choice(&rerun)).await?;
         }
         // Admission has checked only the outermost workflow of the re-run.

@@ -47,6 +47,7 @@ impl Workflows {
         let rerun = Rerun::from_execution(execution)?;
         let checks = async {
             self.check(rerun.clone()).await?;
+            Box::pin(self.require_same_files(execution, &rerun)).await?;
             Box::pin(self.require_rollback_choice(&rerun)).await
         };
         match tokio::time::timeout(CHECK_TIMEOUT, checks).await {

@@ -7,7 +7,7 @@ use domain::executions::Task;
 use domain::{DomainError, Result, Services};
 use model::{Execution, Object};
 use workflow::source::Source;
-use workflow::steps::{StepAction, StepRequest};
+use workflow::steps::{StepAction, StepRequest, Steps};
 
 const TIMEOUT: &str = "timeout";
 
@@ -19,6 +19,7 @@ pub(super) async fn complete(services: &Services, task: &mut Task<'_>, step: &St
     let Some(stored) = &step.action else { return pass_timeout(services, task, step).await };
     let current = current_script(services, task, step).await?;
     let action = match (stored, &current) {
+        // A pack without revisions can change after the re-run has begun.
         (StepAction::Script { inputs: old, .. }, Some(StepAction::Script { inputs: new, .. })) if old != new => {
             let text =
                 "The step's host, env, files or input have changed since the first run. Re-run the whole workflow.";
@@ -53,24 +54,36 @@ async fn pass_timeout(services: &Services, task: &mut Task<'_>, step: &StepReque
 
 /// For a re-run, returns the step's script as the pack has it now: a re-run is the way to continue with a corrected one.
 async fn current_script(services: &Services, task: &Task<'_>, step: &StepRequest) -> Result<Option<StepAction>> {
-    let Execution { continuation, action, pinned, .. } = task.parent;
-    let (Some(file), Some(_), Some(StepAction::Script { .. })) = (&step.file, continuation, &step.action) else {
+    let parent = task.parent;
+    let (Some(file), Some(_), Some(StepAction::Script { .. })) = (&step.file, &parent.continuation, &step.action)
+    else {
         return Ok(None);
     };
+    let name = task.name.to_owned();
+    let found = read_current(services, parent, &parent.action, file, move |steps, _| steps.script(&name)).await?;
+    let gone = || DomainError::Invalid(format!("{file} no longer has this script. Re-run the whole workflow."));
+    found.map(Some).ok_or_else(gone)
+}
+
+/// Gives `take` the steps and the text of an action's file, as a re-run sees it. Returns `None` if the file is missing or has
+/// faults.
+pub(super) async fn read_current<T: Send + 'static>(
+    services: &Services,
+    rerun: &Execution,
+    action: &str,
+    file: &str,
+    take: impl Fn(&Steps, &str) -> Option<T> + Send + 'static,
+) -> Result<Option<T>> {
     let pack = action.split('.').next().unwrap_or_default();
-    let directory = match pinned.as_ref().and_then(|pinned| pinned.packs.get(pack)) {
+    let directory = match rerun.pinned.as_ref().and_then(|pinned| pinned.packs.get(pack)) {
         Some(revision) => activation::unpacked(services, pack, *revision).await?,
         None => activation::directory(services, pack).await?,
     };
-    let (path, name) = (directory.map(|directory| directory.join(file)), task.name.to_owned());
+    let path = directory.map(|directory| directory.join(file));
     let read = move || {
         let text = std::fs::read_to_string(path.as_ref()?).ok()?;
         let Ok(Source::Steps(file)) = Source::load(&text, None) else { return None };
-        file.steps.script(&name).filter(|_| file.faults.is_empty())
+        if file.faults.is_empty() { take(&file.steps, &text) } else { None }
     };
-    let found = tokio::task::spawn_blocking(move || budget::wait::compute_blocking(read))
-        .await
-        .map_err(DomainError::invalid)?;
-    let gone = || DomainError::Invalid(format!("{file} no longer has this script. Re-run the whole workflow."));
-    found.map(Some).ok_or_else(gone)
+    tokio::task::spawn_blocking(move || budget::wait::compute_blocking(read)).await.map_err(DomainError::invalid)
 }

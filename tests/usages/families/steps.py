@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..content import TEXT, steps
-from ..node import Node
+from .. import machine
+from ..content import TEXT, pack, steps
+from ..node import PACKS, Node
 from ..observers import outcome, run
 from ..sites import PLAIN
-from ..usage import Json, Observation, Observer, Usage, identifier, one_in
+from ..usage import Json, Observation, Observer, Usage, identifier, observed, one_in
 from ..values import VALUES
 
 SINCE = "0.5.0"
@@ -104,6 +105,21 @@ def continue_after_repair(node: Node) -> Observation:
     return outcome(node.wait(node.call("POST", f"executions/{failed['id']}/re_run", {"failed_only": True})["id"]))
 
 
+def continue_with_changed_file(name: str, keys: Json, fields: Json) -> Usage:
+    """The script of a failed step is corrected. The step also gets `keys`, and its file `fields`."""
+    owner = identifier("steps_changed", name)
+    step = {"name": "work", "run": "false"}
+
+    def observe(node: Node) -> Observation:
+        failed = node.run(f"{owner}.job")
+        machine.write(PACKS, steps(f"{owner}.job", {}, step | {"run": "id -un"} | keys, **fields))
+        node.call("POST", "packs/register", {"packs": [owner]})
+        again = node.request("POST", f"executions/{failed['id']}/re_run", {"failed_only": True})
+        return observed(False, {"refused": again.status}) if again.status >= 400 else outcome(node.wait(again.body["id"]))
+
+    return Usage(f"steps/re-run/changed/{name}", PLAIN, observe, pack(owner, 2) | steps(f"{owner}.job", {}, step), SINCE)
+
+
 def with_tasks(ref: str, code: int, ends: str) -> Observer:
     def observe(node: Node) -> Observation:
         execution = node.run(ref, {"code": code})
@@ -141,4 +157,8 @@ def usages() -> Iterator[Usage]:
     yield Usage("steps/approve/rejected", PLAIN, decide("new.asking", "reject", "failed"), asking, SINCE)
     count, check = {"name": "count", "run": "echo once >>/tmp/count"}, {"name": "check", "run": "cat /tmp/repaired /tmp/count"}
     yield Usage("steps/re-run/failed-only", PLAIN, continue_after_repair, steps("new.repaired", {}, count, check), SINCE)
+    yield continue_with_changed_file("script", {}, {})
+    yield continue_with_changed_file("sudo", {"sudo": True}, {})
+    yield continue_with_changed_file("description", {}, {"description": "Does the work."})
+    yield continue_with_changed_file("condition", {"if": False}, {})
     yield from reading_earlier_steps()

@@ -249,3 +249,96 @@ async fn maintenance_hides_no_failed_host() -> Result<()> {
     }
     Ok(())
 }
+
+/// Returns a file with a loop, a nested list and a last step. The step `install` or `check` can fail for an item.
+fn changing_file(fleet: &Fleet) -> Value {
+    let patch = json!({"name": "patch", "for_each": ["a", "b"], "steps": [fleet.logging("check")]});
+    json!({
+        "parameters": {"app": {"type": "string", "default": "shop"}},
+        "steps": [fleet.looping("install", json!(["a", "b"])), patch, fleet.once("last")],
+    })
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rerun_never_mixes_two_versions_of_a_file() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let file = changing_file(&fleet);
+    let [install, patch, last] = [0, 1, 2].map(|at| &file["steps"][at]);
+    let verify = fleet.once("verify");
+    let cases = [
+        ("/steps/0", "for_each", json!(["c"]), r#"step "install" differs"#),
+        ("/steps/0", "batch", json!(2), r#"step "install" differs"#),
+        ("/steps/2", "if", json!("{{ app == 'prod' }}"), r#"step "last" differs"#),
+        ("/steps/2", "host", json!("host:web1"), r#"step "last" differs"#),
+        ("/steps/1/steps/0", "env", json!({"ITEM": "c"}), r#"step "check" differs"#),
+        ("/steps/1", "steps", json!([patch["steps"][0], verify]), r#"step "verify" was added"#),
+        ("", "steps", json!([install, patch, last, verify]), r#"step "verify" was added"#),
+        ("", "steps", json!([install, patch]), r#"step "last" was removed"#),
+        ("", "steps", json!([install, last, patch]), r#"differs after step "install""#),
+        ("", "finally", json!([verify]), r#"step "verify" was added"#),
+        ("", "timeout", json!("1h"), r#""timeout" differs"#),
+        ("/parameters/app", "default", json!("prod"), r#"parameter "app""#),
+    ];
+    let name = |number: usize| format!("case{number}");
+    for number in 0..cases.len() {
+        fleet.steps(&name(number), file.clone())?;
+    }
+    fleet.st2("pack install ./ops")?;
+    let mut failed = Vec::new();
+    for (number, (place, key, value, _)) in cases.iter().enumerate() {
+        failed.push(fleet.fail_at("install-a", RUN, json!({"action": format!("ops.{}", name(number))})).await?);
+        let mut changed = file.clone();
+        changed.pointer_mut(place).context("place")?[key] = value.clone();
+        fleet.steps(&name(number), changed)?;
+    }
+    fleet.st2("pack install ./ops")?;
+    for (id, (.., expected)) in failed.iter().zip(&cases) {
+        let refusal = fleet.rerun_refusal(id, json!({"failed_only": true})).await?;
+        assert_has(&refusal, expected);
+        assert_has(&refusal, "Re-run the whole workflow.");
+    }
+    for options in ["--failed-only --dry-run", "--tasks install"] {
+        assert_has(fleet.refusal(&format!("execution re-run {} {options}", failed[0])), r#"step "install" differs"#);
+    }
+    assert_eq!(fleet.logged()?, "");
+    fleet.ends(&again(&failed[0]), json!({}), "succeeded").await?;
+    assert_eq!(fleet.logged()?, "install-c check-a check-b last");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_continued_child_may_change_only_in_scripts_and_descriptions() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let mut file = changing_file(&fleet);
+    fleet.steps("roll", file.clone())?;
+    let list = json!({"name": "list", "for_each": ["x"], "steps": [{"name": "call", "action": "ops.roll"}]});
+    fleet.steps("outer", json!({"steps": [list]}))?;
+    fleet.workflow("tasks", json!({"tasks": {"call": {"action": "ops.roll"}}}))?;
+    fleet.st2("pack install ./ops")?;
+    let mut failed = Vec::new();
+    for action in ["ops.roll", "ops.outer", "ops.tasks"] {
+        failed.push(fleet.fail_at("check-a", RUN, json!({"action": action})).await?);
+    }
+
+    let mut changed = file.clone();
+    changed["steps"][2]["if"] = false.into();
+    fleet.steps("roll", changed)?;
+    fleet.st2("pack install ./ops")?;
+    for id in &failed {
+        let refusal = fleet.rerun_refusal(id, json!({"failed_only": true})).await?;
+        assert_has(refusal, r#"of "ops.roll" has changed since the run began: step "last""#);
+    }
+
+    file["name"] = "roll".into();
+    file["description"] = "Rolls out.".into();
+    file["parameters"]["app"]["description"] = "Its name.".into();
+    file["steps"][1]["steps"][0]["run"] = format!("echo fixed-$ITEM >>{}", fleet.path("steps")).into();
+    fleet.write("ops/actions/roll.yaml", format!("# This moves every line.\n{file:#}"))?;
+    fleet.workflow("tasks", json!({"tasks": {"call": {"action": "ops.roll"}, "added": {"action": "core.noop"}}}))?;
+    fleet.st2("pack install ./ops")?;
+    for id in &failed {
+        fleet.ends(&again(id), json!({"failed_only": true}), "succeeded").await?;
+        assert_eq!(fleet.logged()?, "fixed-a fixed-b last");
+    }
+    Ok(())
+}
