@@ -31,7 +31,7 @@ pub(in crate::workflows) struct Rollback {
     pub restart_point: String,
 }
 
-/// What some executions may have changed.
+/// The possible changes of some executions.
 #[derive(Debug, Default)]
 struct Changes {
     is_possible: bool,

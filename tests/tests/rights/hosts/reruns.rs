@@ -342,3 +342,30 @@ async fn a_continued_child_may_change_only_in_scripts_and_descriptions() -> Resu
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn maintenance_hides_no_rolled_back_host() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let on_hosts =
+        |name: &str, list: &str, run: &str| json!({"name": name, "for_each": list, "host": "{{ item }}", "run": run});
+    let cmd = format!("test ! -e {}$(cat ~/name) && {}", fleet.path("down"), fleet.mark());
+    let undo = on_hosts("undo", "{{ steps.patch.succeeded + steps.patch.failed }}", "true");
+    let parameters = json!({"hosts": {"type": "array", "format": "host", "default": ["group:web"]}});
+    fleet.steps("constant", json!({"steps": [on_hosts("patch", "group:web", &cmd)], "on_failure": [undo]}))?;
+    let patch = on_hosts("patch", "{{ hosts }}", &cmd);
+    fleet.steps("given", json!({"parameters": parameters, "steps": [patch], "on_failure": [undo]}))?;
+    fleet.st2("pack install ./ops")?;
+    for action in ["ops.constant", "ops.given"] {
+        let id = fleet.fail_at("down3", RUN, json!({"action": action})).await?;
+        fleet.reached();
+        fleet.st2("host maintenance web2 --reason disk")?;
+        for option in ["", " --dry-run"] {
+            let line = format!("execution re-run {id} --failed-only --after-rollback restart{option}");
+            assert_has(fleet.refusal(&line), "Host \"web2\" is in maintenance");
+        }
+        fleet.st2("host maintenance web2 --end")?;
+        fleet.ends(&again(&id), after_rollback("restart"), "succeeded").await?;
+        assert_eq!(fleet.reached(), "123");
+    }
+    Ok(())
+}

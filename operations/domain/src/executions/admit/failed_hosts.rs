@@ -1,16 +1,18 @@
-//! Keeps a re-run from succeeding without a registered host whose failure it repeats.
+//! Keeps a re-run from succeeding without a registered host whose failure it repeats, or that a rollback has undone.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::Execution;
-use model::execution::{Continuation, Purpose};
+use model::execution::{AfterRollback, Continuation, Purpose};
 use model::host::selection::HostSelection;
 use store::StoreExt;
 
 use super::ExecutionRequest;
+use super::history::History;
+use crate::executions::record::ancestors::generations;
 use crate::executions::show::host_results::HostResults;
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Result, Services, hosts};
 
 /// Gives a task that runs again on its failed hosts the groups that it had, because such a host may have left its group.
 pub(super) async fn keep_groups(services: &Services, request: &mut ExecutionRequest) -> Result<()> {
@@ -43,8 +45,38 @@ pub(super) fn admit(execution: &mut Execution, earlier: &HostResults, rerun: Opt
 }
 
 pub(super) fn require_none_skipped(selection: &HostSelection, failed: &BTreeSet<String>) -> Result<()> {
-    let Some((name, reason)) = selection.skipped.iter().find(|(name, _)| failed.contains(*name)) else { return Ok(()) };
-    Err(DomainError::Invalid(format!(
-        "Host \"{name}\" is {reason}. It had failed, so the re-run can't leave it out. To go on without it, start a new run."
-    )))
+    let skipped = selection.skipped.iter().find(|(name, _)| failed.contains(*name));
+    skipped.map_or(Ok(()), |(name, reason)| Err(left_out(name, reason)))
+}
+
+/// Returns the hosts that a restart has yet to redo. `restarts` is set if the new re-run is one; otherwise it may continue one.
+pub(super) async fn to_redo(
+    services: &Services,
+    original: &Execution,
+    history: &History,
+    restarts: bool,
+) -> Result<BTreeSet<String>> {
+    let is_restart = |run: &Execution| {
+        let choice = run.context.server.rerun.get().and_then(|link| link.after_rollback.get());
+        run.continued().is_some() && choice.is_some_and(|choice| choice == AfterRollback::Restart.as_str())
+    };
+    let applies = restarts || generations(services, original.id).await?.iter().any(|run| is_restart(run));
+    Ok(if applies { history.rolled_back_hosts() } else { BTreeSet::new() })
+}
+
+/// Fails if one of the hosts is in maintenance.
+pub(super) async fn require_in_service(services: &Services, names: &BTreeSet<String>) -> Result<()> {
+    for (name, host) in hosts::named(services, names.iter().map(String::as_str).collect()).await? {
+        if let Some(maintenance) = host.maintenance_at(services.now()) {
+            return Err(left_out(&name, &maintenance.to_string()));
+        }
+    }
+    Ok(())
+}
+
+fn left_out(name: &str, reason: &str) -> DomainError {
+    DomainError::Invalid(format!(
+        "Host \"{name}\" is {reason}. It had failed or was rolled back, so the re-run can't leave it out. To go on without it, \
+         start a new run."
+    ))
 }

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use budget::Budget;
-use model::execution::TaskPath;
 use model::execution::coverage::Coverage;
+use model::execution::{Purpose, TaskPath};
 use model::{Execution, Id, Status, Timestamp};
 use store::{Query, StoreExt};
 
@@ -28,6 +28,15 @@ pub(super) struct History {
     pub approvals: Vec<PastApproval>,
     /// The latest time at which each definition was used.
     pub definitions: BTreeMap<Definition, Timestamp>,
+    /// By the name of a registered host.
+    visits: BTreeMap<String, LatestVisits>,
+}
+
+/// The starts of the latest main task and of the latest cleanup task on a host.
+#[derive(Debug, Default)]
+struct LatestVisits {
+    main: Option<Timestamp>,
+    cleanup: Option<Timestamp>,
 }
 
 #[derive(Debug)]
@@ -174,6 +183,20 @@ impl History {
         tasks.flat_map(|task| self.latest(task).into_values()).flat_map(|past| past.failed_hosts.clone()).collect()
     }
 
+    /// Returns the registered hosts on which a cleanup has run after their latest main task.
+    pub fn rolled_back_hosts(&self) -> BTreeSet<String> {
+        let undone = self.visits.iter().filter(|(_, latest)| latest.main.is_some() && latest.cleanup >= latest.main);
+        undone.map(|(name, _)| name.clone()).collect()
+    }
+
+    fn add_visits(&mut self, task: &Execution) {
+        for name in task.selection.iter().flat_map(|selection| selection.hosts.keys()) {
+            let visits = self.visits.entry(name.clone()).or_default();
+            let latest = if task.purpose == Some(Purpose::Cleanup) { &mut visits.cleanup } else { &mut visits.main };
+            *latest = Some(task.start_timestamp).max(*latest);
+        }
+    }
+
     fn add_run(&mut self, services: &Services, run: &Execution) -> Result<()> {
         self.add_revisions(run);
         self.runs.push(PastRun {
@@ -192,6 +215,8 @@ impl History {
     async fn add_task(&mut self, services: &Services, task: &Execution, place: Place) -> Result<()> {
         if task.action_is_workflow {
             self.add_revisions(task);
+        } else if task.attempt > 0 {
+            self.add_visits(task);
         }
         let (action, started_at) = (task.action.clone(), task.start_timestamp);
         let hosts = match task.status {

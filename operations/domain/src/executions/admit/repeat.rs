@@ -1,5 +1,7 @@
 //! Work that repeats an execution: a user's re-run, or a policy's retry.
 
+use std::collections::BTreeSet;
+
 use model::access::rbac::GrantOrigin;
 use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
 use model::execution::{AfterRollback, Continuation, TaskPath, UntrustedText};
@@ -7,7 +9,7 @@ use model::{Execution, ExecutionContext, Id, Object, Principal, Resource as _, S
 
 use super::history::History;
 use super::pool::PoolRequest;
-use super::{AdmittedExecution, ExecutionRequest, Origin, Work, acting_team, edits, marking, untrusted};
+use super::{AdmittedExecution, ExecutionRequest, Origin, Work, acting_team, edits, failed_hosts, marking, untrusted};
 use crate::access::acting;
 use crate::access::rights::{self, Requester};
 use crate::executions::control::steering;
@@ -147,12 +149,21 @@ impl Rerun<'_> {
         let mut restarts = Vec::new();
         if !scope.tasks.is_empty() {
             let named = scope.tasks.clone();
+            let mut is_restart = false;
             if after_rollback == Some(AfterRollback::Restart) {
-                restarts = Box::pin(restart(services, original, &mut scope, &request.task_input)).await?;
+                let points = Box::pin(restart(services, original, &mut scope, &request.task_input)).await?;
+                is_restart = points.is_some();
+                restarts = points.unwrap_or_default();
             }
             let input = &mut request.task_input;
             let editor = Box::pin(edits::complete(services, original, &scope.tasks, requester, input)).await?;
-            continue_workflow(services, original, editor, &named, &mut request).await?;
+            let history = History::read(services, original.id).await?;
+            let undone = failed_hosts::to_redo(services, original, &history, is_restart).await?;
+            if is_restart && context.window_override().is_none() {
+                failed_hosts::require_in_service(services, &undone).await?;
+            }
+            let required = &history.failed_hosts(&named) | &undone;
+            continue_workflow(services, &history, editor, required, &mut request).await?;
         }
         context.join_trace(original.trace_id());
         let listed = |names: Vec<String>| Field::from((!names.is_empty()).then_some(names));
@@ -192,17 +203,17 @@ async fn failed_part(services: &Services, original: &Execution, named: Vec<Strin
     Err(DomainError::Invalid(reason.to_owned()))
 }
 
-/// Makes a re-run begin where its workflow's rollback requires. If only child workflows have rolled back, returns the steps
-/// from which these start again.
+/// Makes a re-run begin where its workflow's rollback requires. Returns `None` if nothing was rolled back, or else the
+/// steps from which child workflows start again, if only these have rolled back.
 async fn restart(
     services: &Services,
     original: &Execution,
     scope: &mut RerunScope,
     input: &Object,
-) -> Result<Vec<String>> {
-    let Some(workflows) = services.rerun_planner() else { return Ok(Vec::new()) };
+) -> Result<Option<Vec<String>>> {
+    let Some(workflows) = services.rerun_planner() else { return Ok(None) };
     let points = workflows.restart_points(original, scope).await?;
-    let Some(first) = points.first() else { return Ok(points) };
+    let Some(first) = points.first() else { return Ok(None) };
     services.require(Feature::RESTARTS)?;
     // A later step computes its items anew, so the number of an edited item could mean another one.
     let steps = Vec::from_iter(points.iter().map(|point| TaskPath::without_items(point)));
@@ -216,10 +227,10 @@ async fn restart(
         )));
     }
     if TaskPath::parse(first).rest.is_some() {
-        return Ok(points);
+        return Ok(Some(points));
     }
     *scope = RerunScope { tasks: points.clone(), reset: points, is_failed_only: false };
-    Ok(Vec::new())
+    Ok(Some(Vec::new()))
 }
 
 fn is_own(user: &str, original: &Execution) -> bool {
@@ -275,18 +286,17 @@ pub(super) async fn require_valid(services: &Services, rerun: &AdmittedExecution
 /// Adds what a re-run from tasks takes over from all earlier runs of its workflow, and checks its edits.
 async fn continue_workflow(
     services: &Services,
-    original: &Execution,
+    history: &History,
     editor: Option<&str>,
-    tasks: &[String],
+    failed_hosts: BTreeSet<String>,
     request: &mut ExecutionRequest,
 ) -> Result<()> {
-    let history = History::read(services, original.id).await?;
-    let mut continuation = Continuation { failed_hosts: history.failed_hosts(tasks), ..Continuation::default() };
+    let mut continuation = Continuation { failed_hosts, ..Continuation::default() };
     for run in &history.runs {
         continuation.requesters.extend(run.requesters.iter().cloned());
         request.secrets.extend(&run.secrets);
     }
-    continuation.edits = edits::check(services, &history, editor, request).await?;
+    continuation.edits = edits::check(services, history, editor, request).await?;
     continuation.editor = editor.filter(|_| !request.task_input.is_empty()).map(str::to_owned);
     // Tasks inherit the pool, so another one moves them to other machines.
     if let Some(pool) = request.pool.named.as_ref().filter(|pool| history.runs.iter().any(|run| run.pool != **pool)) {
