@@ -6,7 +6,7 @@ use crate::process::spawn::Environment;
 use crate::process::{Exit, ProcessOutcome};
 use crate::runner::{Attempt, AttemptError, AttemptOutcome};
 use crate::shell::args::quote;
-use crate::shell::execute::{Account, parameter_variables};
+use crate::shell::execute::{Account, parameter_variables, user_environment};
 use crate::shell::outcome::{self, OutputForm, STOPPED_CODE, STOPPED_TEXT};
 use crate::shell::program::{Program, Surroundings};
 use crate::shell::step_script::{BASH, StepScript};
@@ -24,7 +24,11 @@ pub async fn run(run: &mut Attempt<'_>, script: StepScript) -> Result<AttemptOut
     let file = run.add_script(script.clone()).to_string_lossy().into_owned();
     let line = account.line(&format!("exec {SH} -c {} {}", quote(&launcher), quote(&file)));
     let carriers = step_variables::carriers(&variables);
-    let environment = account.prepare(run, &line, carriers.clone(), false).await?;
+    // The edit of a re-run can add variables.
+    let mut given = Environment::new();
+    user_environment(&run.parameters.runner, &mut given)?;
+    given.extend(carriers.clone());
+    let environment = account.prepare(run, &line, given, false).await?;
     let surroundings = Surroundings::prepare(run).await?;
     let mut process = if line.uses_sudo {
         surroundings.spawn(Program::in_shell(SH, &format!("exec {}", line.command), environment), &line)?
