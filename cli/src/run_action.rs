@@ -217,6 +217,9 @@ async fn re_run(context: &Context) -> Result<()> {
         _ if !tasks.is_empty() || matches.has("failed-only") => print_warning(context, id, tasks).await,
         _ => {}
     }
+    for warning in preview.iter().flat_map(|preview| &preview.warnings) {
+        crate::terminal::print_line_to_stderr(&format!("WARNING: {warning}"));
+    }
     if let Some(preview) = preview.filter(|_| matches.has("dry-run")) {
         show_preview(context, &preview);
         return Ok(());
@@ -243,15 +246,23 @@ async fn print_warning(context: &Context, id: &str, tasks: &[String]) {
 
 fn show_preview(context: &Context, preview: &RerunPreview) {
     if context.matches.has("json") || context.matches.has("yaml") {
-        return context.show(&json!(preview), &["starts", "later", "needs_approval", "rolled_back_by"], true);
+        return context.show(
+            &json!(preview),
+            &["starts", "later", "needs_approval", "rolled_back_by", "warnings"],
+            true,
+        );
     }
     print_line(if preview.needs_approval {
         "After a new approval, the re-run would start:"
     } else {
         "The re-run would start:"
     });
-    for RerunStart { task, action, hosts } in &preview.starts {
-        let place = if hosts.is_empty() { String::new() } else { format!(" on {}", hosts.join(", ")) };
+    for RerunStart { task, action, hosts, item } in &preview.starts {
+        let place = match item {
+            _ if !hosts.is_empty() => format!(" on {}", hosts.join(", ")),
+            Some(item) => format!(" for {item}"),
+            None => String::new(),
+        };
         print_line(&format!("  {}{action}{place}", task.as_ref().map(|task| format!("{task}: ")).unwrap_or_default()));
     }
     if !preview.later.is_empty() {

@@ -1,6 +1,6 @@
 //! Lists what a re-run would start, by giving its plan to a copy of the workflow's conductor.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::executions::{RerunPreview, RerunStart};
 use api::workflows::{WorkflowGraph, WorkflowNodeKind};
@@ -8,16 +8,37 @@ use domain::DomainError;
 use domain::executions::record::hosts;
 use domain::executions::record::secrets::{self, ExecutionSecrets};
 use domain::executions::show::host_results::HostResults;
+use domain::secrets::masking::{Masker, SecretTexts};
 use domain::services::catalog::Plan;
 use futures::future::BoxFuture;
 use model::execution::TaskPath;
 use model::{Execution, Id, Object};
+use serde_json::Value;
 use store::StoreExt;
+use workflow::engine::view::edited_task::is_template;
+use workflow::engine::view::loop_items::{LoopItems, kept_successes};
 use workflow::engine::{load_conductor, view};
+use workflow::orquesta::Conductor;
 
 use super::Workflows;
 use super::handoff::HandoffError;
 use super::rerun::{Rerun, steps_of};
+use super::rerun_plan::{Child, Place};
+
+/// Number of failed items that one warning names.
+const MAX_NAMED_ITEMS: usize = 20;
+
+/// The secrets of a workflow, which the names of its items must not reveal.
+struct ItemMask {
+    masker: Masker,
+    has_secrets: bool,
+}
+
+impl ItemMask {
+    fn label(&self, items: &LoopItems, item: u32) -> Option<String> {
+        items.label(item, self.has_secrets).map(|label| self.masker.mask_text(&label))
+    }
+}
 
 impl Workflows {
     /// `above` is the path of the workflow, with a final dot.
@@ -31,12 +52,19 @@ impl Workflows {
             let head = self.head_behind(rerun.original).await?;
             let graph = view::workflow_view(&*self.state, &head).await?.graph.unwrap_or_default();
             let (children, parts) = (self.children(head.execution).await?, self.parts(rerun).await?);
+            let mask = self.item_mask(head.execution).await?;
+            let mut loops = BTreeMap::new();
             let (upcoming, keeps_items) = match load_conductor(&*self.state, &head).await? {
                 Some(mut conductor) => {
                     conductor
                         .rerun(Some(&self.instances(head.id, rerun).await?))
                         .map_err(|error| HandoffError::refused(&error.to_string()))?;
-                    (conductor.upcoming(), false)
+                    let upcoming = conductor.upcoming();
+                    for (task, route, _) in &upcoming {
+                        loops.insert((task.clone(), *route), LoopItems::new(&conductor, task, *route));
+                    }
+                    self.warn_of_kept_failures(&conductor, &children, &mask, above, &mut preview.warnings).await?;
+                    (upcoming, false)
                 }
                 // Mistral repeats the failed tasks that are named.
                 None => (rerun.tasks.iter().map(|task| (task.as_str().into(), 0, None)).collect(), true),
@@ -67,15 +95,26 @@ impl Workflows {
                         self.preview(part, &format!("{above}{name}."), preview).await?;
                         continue;
                     }
-                    let mut start =
-                        RerunStart { task: Some(format!("{above}{name}")), action: action.clone(), hosts: Vec::new() };
+                    let element = item.zip(loops.get(&(task.clone(), *route)));
+                    let mut start = RerunStart {
+                        task: Some(format!("{above}{name}")),
+                        action: action.clone(),
+                        hosts: Vec::new(),
+                        item: element.and_then(|(item, items)| mask.label(items, item)),
+                    };
+                    let edits = rerun.input.get(&name).or_else(|| rerun.input.get(&**task));
+                    let edits = edits.and_then(|input| input.as_object());
                     if let Some(child) = children.get(&place) {
-                        let edits = rerun
-                            .input
-                            .get(&name)
-                            .or_else(|| rerun.input.get(&**task))
-                            .and_then(|input| input.as_object());
-                        self.describe(child.id, edits, parts.contains_key(&place), &mut start).await?;
+                        let left = self.describe(child.id, edits, parts.contains_key(&place), &mut start).await?;
+                        if !left.is_empty() {
+                            preview.warnings.push(format!(
+                                "The edit takes task \"{above}{name}\" away from {}, where its work stays undone.",
+                                left.join(", ")
+                            ));
+                        }
+                    } else if edits.is_none_or(|edits| !edits.contains_key("hosts") && !edits.contains_key("host")) {
+                        let host = element.and_then(|(item, items)| items.host(item));
+                        start.hosts.extend(host.map(|host| mask.masker.mask_text(host)));
                     }
                     preview.starts.push(start);
                 }
@@ -93,16 +132,75 @@ impl Workflows {
         })
     }
 
-    /// Adds the action of a task's former execution, and the hosts that admission would record for its repetition.
+    async fn item_mask(&self, workflow: Id) -> Result<ItemMask, DomainError> {
+        let services = &self.services;
+        let Some(workflow) = services.store.read::<Execution>(workflow).await? else {
+            return Ok(ItemMask { masker: Masker::new(&SecretTexts::default()), has_secrets: true });
+        };
+        // A default isn't stored with the execution.
+        let plan = Plan::of_execution(services, &workflow).await?;
+        Ok(ItemMask {
+            masker: Masker::new(&ExecutionSecrets::open(services, &workflow)?.texts),
+            has_secrets: workflow.secrets.is_some() || plan.action.parameters.values().any(may_be_secret),
+        })
+    }
+
+    /// Warns of the items that have failed within `max_failures`, in tasks that the re-run doesn't repeat. It examines the
+    /// child workflows of tasks without items too.
+    fn warn_of_kept_failures<'a>(
+        &'a self,
+        conductor: &'a Conductor,
+        children: &'a BTreeMap<Place, Child>,
+        mask: &'a ItemMask,
+        above: &'a str,
+        warnings: &'a mut Vec<String>,
+    ) -> BoxFuture<'a, Result<(), HandoffError>> {
+        Box::pin(async move {
+            let before = budget::Budget::mark();
+            for instance in kept_successes(conductor) {
+                before.refund();
+                let path = format!("{above}{}", instance.id);
+                let statuses = (0_u32..).zip(instance.items.iter().flatten());
+                let failed = Vec::from_iter(statuses.filter(|(_, status)| status.is_abended()).map(|(item, _)| item));
+                if !failed.is_empty() {
+                    let items = LoopItems::new(conductor, &instance.id, instance.route);
+                    let name = |item: &u32| mask.label(&items, *item).unwrap_or_else(|| format!("item {item}"));
+                    let mut names = Vec::from_iter(failed.iter().take(MAX_NAMED_ITEMS).map(name));
+                    names.extend(
+                        failed.get(MAX_NAMED_ITEMS).map(|_| format!("{} more", failed.len() - MAX_NAMED_ITEMS)),
+                    );
+                    warnings.push(format!(
+                        "Task \"{path}\" stays undone for {}: it failed there within max_failures, and this re-run \
+                         doesn't repeat it. To repeat the failed items, re-run from that task without a reset.",
+                        names.join(", ")
+                    ));
+                }
+                let child = children.get(&(instance.id.to_string(), instance.route, None));
+                let Some(child) = child.filter(|child| child.is_orquesta) else { continue };
+                let head = match self.head_behind(child.id).await {
+                    Err(HandoffError::Refused(_)) => continue,
+                    head => head?,
+                };
+                let Some(inner) = load_conductor(&*self.state, &head).await? else { continue };
+                let children = self.children(head.execution).await?;
+                let mask = self.item_mask(head.execution).await?;
+                self.warn_of_kept_failures(&inner, &children, &mask, &format!("{path}."), warnings).await?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Adds the action of a task's former execution, and the hosts that admission would record for its repetition. Returns
+    /// the hosts on which it hasn't succeeded, and that the edits leave out.
     async fn describe(
         &self,
         former: Id,
         edits: Option<&Object>,
         is_failed_only: bool,
         start: &mut RerunStart,
-    ) -> Result<(), DomainError> {
+    ) -> Result<Vec<String>, DomainError> {
         let services = &self.services;
-        let Some(former) = services.store.read::<Execution>(former).await? else { return Ok(()) };
+        let Some(former) = services.store.read::<Execution>(former).await? else { return Ok(Vec::new()) };
         let (plan, mut parameters) =
             (Plan::of_execution(services, &former).await?, secrets::parameters(services, &former)?.into_owned());
         parameters.extend(edits.cloned().unwrap_or_default());
@@ -112,9 +210,24 @@ impl Workflows {
         if is_failed_only {
             HostResults::read(services, &former).await?.narrow(&mut hosts);
         }
-        (start.action, start.hosts) =
-            (former.doc.action, hosts.iter().flat_map(|hosts| hosts.names().clone()).collect());
-        Ok(())
+        start.hosts = hosts.iter().flat_map(|hosts| hosts.names().clone()).collect();
+        let moves = edits.is_some_and(|edits| edits.keys().any(|name| plan.host_parameters.contains_key(name)));
+        let mut undone = former.hosts.clone().filter(|_| moves && former.status != model::Status::Succeeded);
+        if undone.is_some() {
+            HostResults::read(services, &former).await?.narrow(&mut undone);
+        }
+        start.action = former.doc.action;
+        let undone = undone.iter().flat_map(|hosts| hosts.names());
+        Ok(undone.filter(|host| !start.hosts.contains(host)).cloned().collect())
+    }
+}
+
+/// Returns `true` if a part of a parameter's schema is secret, or has a template, which could read a secret.
+fn may_be_secret(schema: &Value) -> bool {
+    match schema {
+        Value::Object(fields) => schema["secret"] == true || fields.values().any(may_be_secret),
+        Value::Array(items) => items.iter().any(may_be_secret),
+        other => other.as_str().is_some_and(is_template),
     }
 }
 

@@ -80,6 +80,28 @@ def with_edits() -> Iterator[Usage]:
     yield Usage("reruns/edit/common-in-children", PLAIN, rerun("old.reruns_children", body), files, SINCE)
 
 
+def with_edited_scripts() -> Iterator[Usage]:
+    edits: dict[str, Json] = {
+        "variable": {"R": "v9"},
+        "lowercase-variable": {"env_low": "z"},
+        "new-variable": {"env": {"NEW": "n"}},
+        "number": {"R": 9},
+        "null": {"R": None},
+        "timeout-as-text": {"timeout": "77"},
+        "timeout-as-fraction": {"timeout": 77.0},
+        "sudo-as-number": {"sudo": 0},
+        "unused-setting": {"kwarg_op": "-"},
+        "variable-in-env": {"env": {"R": "v9"}},
+    }
+    for label, edit in edits.items():
+        name = identifier("reruns_script", label)
+        patch = {"name": "patch", "env": {"R": "v2", "low": "a"}, "run": log(name, "$R$low${NEW-}", "v2a")}
+        body = {"tasks": ["patch"], "input": {"patch": edit}}
+        files = steps(f"new.{name}", {}, patch, output={})
+        yield Usage(f"reruns/edit-script/{label}", PLAIN, rerun(f"new.{name}", body), files, SINCE)
+
+
 def usages() -> Iterator[Usage]:
     yield from after_cleanup()
     yield from with_edits()
+    yield from with_edited_scripts()

@@ -6585,6 +6585,11 @@ export interface components {
              *     Absent in releases that ignore `after_rollback`.
              */
             rolled_back_by: string[] | null;
+            /**
+             * @description Work that stays undone even if the re-run succeeds.
+             * @default []
+             */
+            warnings: string[];
         };
         RerunStart: {
             /** @description The task and its item, as `tasks` spells them. Null if the whole action runs. */
@@ -6592,6 +6597,8 @@ export interface components {
             action: string;
             /** @description Empty if it names no hosts, or if they are known only once it runs. */
             hosts: string[];
+            /** @description The item of a loop, if it is a host, a text or a number that can't be a part of a secret. */
+            item: string | null;
         };
         ResourceChanges: {
             added: components["schemas"]["ChangedResource"][];

@@ -94,6 +94,9 @@ pub struct RerunPreview {
     /// With `after_rollback: keep`, the steps of `on_failure` that may have undone the successes which the re-run keeps.
     /// Absent in releases that ignore `after_rollback`.
     pub rolled_back_by: Option<Vec<String>>,
+    /// Work that stays undone even if the re-run succeeds.
+    #[serde(default)]
+    pub warnings: Vec<String>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -103,4 +106,6 @@ pub struct RerunStart {
     pub action: String,
     /// Empty if it names no hosts, or if they are known only once it runs.
     pub hosts: Vec<String>,
+    /// The item of a loop, if it is a host, a text or a number that can't be a part of a secret.
+    pub item: Option<String>,
 }

@@ -38,7 +38,7 @@ impl Handler for PreviewRerun {
             None => {
                 let hosts = rerun.hosts.iter().flat_map(|hosts| hosts.names().clone()).collect();
                 RerunPreview {
-                    starts: vec![RerunStart { task: None, action: rerun.action.clone(), hosts }],
+                    starts: vec![RerunStart { task: None, action: rerun.action.clone(), hosts, item: None }],
                     ..RerunPreview::default()
                 }
             }

@@ -1,6 +1,8 @@
 //! View of a workflow: its graph, and its task instances with their times.
 
 pub mod edited_task;
+pub mod loop_items;
+pub mod step_edits;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -45,6 +45,10 @@ pub enum StepAction {
 }
 
 impl StepAction {
+    pub(crate) const fn script_runner(is_remote: bool) -> &'static str {
+        if is_remote { "remote-shell-script" } else { "local-shell-script" }
+    }
+
     /// Returns the marks of the parameters that [`Self::call`] makes of fields with these marks.
     pub fn marks_of_call(&self, fields: &Object, marks: &MarksByName) -> MarksByName {
         if let Self::Nested { .. } = self {
@@ -79,7 +83,7 @@ impl StepAction {
                 call.schemas
                     .insert("timeout".to_owned(), json!({"default": request.timeout.unwrap_or(DEFAULT_TIMEOUT)}));
                 call.schemas.insert("cwd".to_owned(), json!({"default": "/tmp"}));
-                (if *is_remote { "remote-shell-script" } else { "local-shell-script" }, script)
+                (Self::script_runner(*is_remote), script)
             }
             Self::Nested { definition } => {
                 call.add_nested(fields);
@@ -195,7 +199,7 @@ pub(super) fn is_one_host(text: &str) -> bool {
 }
 
 /// The parameters of runners have no capital letters.
-fn parameter_name(variable: &str) -> String {
+pub(crate) fn parameter_name(variable: &str) -> String {
     if variable.contains(char::is_uppercase) { variable.to_owned() } else { format!("env_{variable}") }
 }
 

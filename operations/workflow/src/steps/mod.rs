@@ -16,6 +16,7 @@ use model::{Object, WorkflowLanguage, shorten};
 use pycompat::yaml::Outline;
 use serde_json::Value;
 
+pub(crate) use self::action::parameter_name;
 pub use self::action::{NESTED_ACTION, SCRIPT_ACTION, StepAction, StepRequest, script_fields};
 pub use self::other_tools::{GITHUB_EXPRESSION_ADVICE, github_expressions};
 pub use self::syntax::{Body, Step, Steps};

@@ -64,6 +64,9 @@ impl Workflows {
             self.find_reach(original, &path, String::new(), &mut reach).await?;
             for (name, value) in values {
                 let is_given = given.get(&path).is_some_and(|values| values.get(&name).is_some());
+                if is_given {
+                    Box::pin(self.require_effect(&path, &name, &value, &reach)).await?;
+                }
                 for owner in Box::pin(self.owners(&path, &name, &reach, is_given)).await? {
                     assigned.entry(owner).or_default().insert(name.clone(), value.clone());
                 }
@@ -112,6 +115,22 @@ impl Workflows {
             }
             Ok(())
         })
+    }
+
+    /// Fails if a script or a nested list couldn't use the edit. Admission checks the edits of registered actions.
+    async fn require_effect(&self, path: &str, name: &str, value: &Value, reach: &Reach) -> Result<(), HandoffError> {
+        let none = Object::new();
+        for step in reach.holders.iter().filter_map(|holder| holder.task.step.as_ref()) {
+            let runner = match step.runner_type() {
+                Some(runner) => self.services.catalog.runner_type(runner).await.map_err(DomainError::from)?,
+                None => None,
+            };
+            let schemas = runner.as_ref().map_or(&none, |runner| &runner.runner_parameters);
+            if let Some(reason) = step.refusal(name, value, schemas) {
+                return Err(HandoffError::refused(&format!("Can't edit \"{name}\" of step \"{path}\". {reason}")));
+            }
+        }
+        Ok(())
     }
 
     /// Returns the names under which the edit of one parameter is stored.

@@ -5,6 +5,7 @@ mod keys;
 mod locks;
 mod openssh_10;
 mod origins;
+mod rerun_edits;
 mod reruns;
 mod results;
 mod sources;

@@ -6,6 +6,7 @@ use expr::workflow::each_text;
 use serde_json::Value;
 use workflow_state::{Reader, WorkflowRow};
 
+use super::step_edits::EditedStep;
 use crate::engine::storage::Loader;
 use crate::engine::{MISTRAL, Result, load_conductor, mistral_rows};
 use crate::mistral;
@@ -27,6 +28,8 @@ pub struct EditedTask {
     /// The items of its latest instance in each route, including those that haven't started. A task without items has one
     /// entry for each route.
     pub runs: Vec<TaskRun>,
+    /// Set for a script or a nested list, which have no registered action.
+    pub step: Option<EditedStep>,
     /// As it is written.
     input: Value,
     is_script: bool,
@@ -59,6 +62,7 @@ impl EditedTask {
         });
         Some(Self {
             runs: runs.collect(),
+            step: task.step.as_ref().and_then(|step| EditedStep::new(&step.request, &task.input)),
             input: task.input.clone(),
             is_script: task.step.is_some() && task.action.as_deref() == Some(SCRIPT_ACTION),
             item_names: task.with.iter().flat_map(|_| ["item", "__current_item"]).map(str::to_owned).collect(),
@@ -72,6 +76,7 @@ impl EditedTask {
         let statuses = workflow.items.get(&seq).map(|items| items.statuses()).unwrap_or_default();
         Some(Self {
             runs: runs_of(0, instance.status, (!task.items.is_empty()).then_some(statuses)),
+            step: None,
             input: task.input,
             is_script: false,
             item_names: task.items.into_iter().map(|(name, _)| name).collect(),
@@ -164,7 +169,7 @@ mod tests {
             (script.clone(), true, "env_v", Some(Workflow)),
             (script, true, "timeout", None),
         ] {
-            let task = EditedTask { input, is_script, item_names: vec!["item".to_owned()], runs: Vec::new() };
+            let task = EditedTask { input, is_script, item_names: vec!["item".to_owned()], ..EditedTask::default() };
             assert_eq!(task.dependence(parameter), expected, "{parameter} of {task:?}");
         }
     }
