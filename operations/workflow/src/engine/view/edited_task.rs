@@ -13,7 +13,7 @@ use crate::mistral;
 use crate::orquesta::{Conductor, Status};
 use crate::steps::SCRIPT_ACTION;
 
-/// What the value of a parameter can vary with, in ascending order.
+/// The things with which the value of a parameter can vary, in ascending order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Dependence {
     Nothing,
