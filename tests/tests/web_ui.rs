@@ -63,6 +63,7 @@ browser_tests! {
     overview: "overview",
     pools: "pools",
     roles: "roles",
+    rollback: "rollback",
     shared_runs: "sharedRuns",
     sharing: "sharing",
     rules: "rules",
