@@ -161,7 +161,8 @@ def text_in_steps() -> Iterator[Usage]:
     yield Usage("hosts/text-in-steps/enum-in-name", WITH_HOSTS, observe, rollout(parameters)(ref), "0.5.0")
     ref = OPERATOR.ref("text", "label")
     for label in LABELS:
-        usage, observe = f"hosts/text-in-steps/without-hosts/{label or 'empty'}", run(ref, {"hosts": label}, OPERATOR.user)
+        usage = f"hosts/text-in-steps/without-hosts/{label or 'empty'}"
+        observe = run(ref, {"hosts": label}, OPERATOR.user)
         yield Usage(usage, WITHOUT_HOSTS, observe, steps(ref, HOST_TEXT, shown["alone"]), "0.5.0")
 
 

@@ -32,8 +32,10 @@ def rerun(ref: str, body: Json) -> Observer:
 
 
 def after_cleanup() -> Iterator[Usage]:
-    undo, tell = {"name": "undo", "run": "true"}, {"name": "tell", "action": "core.echo", "input": {"message": "failed"}}
-    failed_only, whole_step = {"failed_only": True}, {"tasks": ["patch"], "reset": ["patch"]}
+    undo = {"name": "undo", "run": "true"}
+    tell = {"name": "tell", "action": "core.echo", "input": {"message": "failed"}}
+    failed_only = {"failed_only": True}
+    whole_step = {"tasks": ["patch"], "reset": ["patch"]}
     cases: dict[str, tuple[str, Json, Json]] = {
         "only-told": ("b", {"on_failure": [tell]}, failed_only),
         "skipped-rollback": ("b", {"on_failure": [undo | {"if": "{{ false }}"}]}, failed_only),

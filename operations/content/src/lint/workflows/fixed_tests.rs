@@ -15,7 +15,7 @@ use crate::lint::report::{Code, Severity};
 
 const STATUSES: [&str; 4] = ["succeeded", "failed", "skipped", "not_started"];
 
-/// What is known at the place of a template.
+/// The facts that are known at the place of a template.
 pub struct Known<'a> {
     pub steps: &'a Steps,
     pub items: Option<HostItems>,

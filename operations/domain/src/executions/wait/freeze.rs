@@ -92,7 +92,8 @@ async fn runs_current_definition(services: &Services, execution: &Execution) -> 
         && draft::definition(services, execution).await?.is_none())
 }
 
-/// Returns `true` if neither an action nor any of its tasks can change a system. An action that an expression names can.
+/// Returns `true` if neither an action nor any of its tasks can change a system.
+/// An action whose name is an expression counts as one that can.
 async fn changes_nothing(services: &Services, policy: &Policy, action: &str) -> Result<bool> {
     let (mut open, mut seen) = (vec![action.to_owned()], BTreeSet::new());
     while let Some(reference) = open.pop() {
