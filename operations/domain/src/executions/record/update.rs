@@ -63,7 +63,7 @@ fn compare_and_set<'a>(
     id: Id,
     mut known: Option<Versioned<Execution>>,
     expected: Option<u64>,
-    output: &'a [OutputChunk],
+    mut output: &'a [OutputChunk],
     change: &'a mut (dyn FnMut(&mut Execution, Timestamp) -> Result<bool> + Send),
 ) -> BoxFuture<'a, Result<StoredExecution>> {
     Box::pin(async move {
@@ -96,6 +96,11 @@ fn compare_and_set<'a>(
                     return Ok(written);
                 }
                 Err(error) if error.is_stale() => {}
+                // A full disk refuses new output, but still has room for the result, which contains it.
+                Err(StoreError::Full(_)) if !output.is_empty() => {
+                    tracing::warn!(execution = %id, "the last of the output could not be stored; it is in the result");
+                    output = &[];
+                }
                 Err(error) => return Err(error.into()),
             }
         }
