@@ -594,4 +594,4 @@ async fn what_unfinished_work_needs_stays() {
     assert!(key.state.queue.iter().all(|firing| left.contains(&firing.last.instance)));
 }
 
-impl domain::executions::run::rerun_planner::RerunPlanner for Kept {}
+impl domain::executions::admit::rerun_planner::RerunPlanner for Kept {}

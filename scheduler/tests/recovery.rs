@@ -597,4 +597,4 @@ async fn unclaimed_execution_is_canceled_at_once() {
     assert!(claim(&bench.services, &execution, holder, info).await.is_err());
 }
 
-impl domain::executions::run::rerun_planner::RerunPlanner for Begun {}
+impl domain::executions::admit::rerun_planner::RerunPlanner for Begun {}

@@ -68,7 +68,7 @@ async fn requested_read_cancelled_and_run_again() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn tasks_run_again_with_changed_input() {
-    let server = Server::start().await;
+    let (server, _) = super::workflows::start_with_engine().await;
     server.action("acme", "flow", "orquesta", json!({})).await;
     let made = server.post("/v1/executions", json!({"action": "acme.flow"})).await.json();
     let path = format!("/v1/executions/{}/re_run", made["id"].as_str().unwrap());

@@ -15,7 +15,7 @@ use super::support::Server;
 
 /// Engine that knows one workflow, once it is told of it: its execution and its view.
 #[derive(Debug, Default)]
-struct OneWorkflow(OnceLock<(Id, Option<WorkflowView>)>);
+pub struct OneWorkflow(OnceLock<(Id, Option<WorkflowView>)>);
 
 impl OneWorkflow {
     fn set(&self, execution: Id, view: Option<WorkflowView>) {
@@ -27,7 +27,7 @@ impl OneWorkflow {
     }
 }
 
-async fn start_with_engine() -> (Server, Arc<OneWorkflow>) {
+pub async fn start_with_engine() -> (Server, Arc<OneWorkflow>) {
     let engine = Arc::new(OneWorkflow::default());
     (Server::start_services(|parts| Services::with_workflows(parts, |_| engine.clone()).0).await, engine)
 }
@@ -192,4 +192,4 @@ async fn a_draft_is_part_of_its_execution() {
     assert_eq!((refused.status, refused.fault()), (400, "Action \"acme.plain\" is not a workflow.".to_owned()));
 }
 
-impl domain::executions::run::rerun_planner::RerunPlanner for OneWorkflow {}
+impl domain::executions::admit::rerun_planner::RerunPlanner for OneWorkflow {}

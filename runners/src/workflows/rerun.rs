@@ -6,9 +6,9 @@ mod rollback;
 
 use async_trait::async_trait;
 use domain::executions::admit::reapproval;
+use domain::executions::admit::rerun_planner::RerunPlanner;
+use domain::executions::admit::rerun_planner::RerunScope;
 use domain::executions::record::ancestors::{generations, workflow_behind};
-use domain::executions::run::rerun_planner::RerunPlanner;
-use domain::executions::run::rerun_planner::RerunScope;
 use domain::{DomainError, executions};
 use model::execution::AfterRollback;
 use model::{Execution, Id, Object};

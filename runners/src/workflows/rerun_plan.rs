@@ -286,7 +286,7 @@ fn starting_points(instances: &[WorkflowTask], wanted: &Rerun) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use domain::executions::run::rerun_planner::RerunScope;
+    use domain::executions::admit::rerun_planner::RerunScope;
     use model::Object;
 
     use super::*;

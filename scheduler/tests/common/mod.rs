@@ -136,7 +136,7 @@ impl Bench {
     /// Returns the bench with a workflow engine. The store and the bus stay the same.
     pub fn with_workflows(
         &self,
-        engine: Arc<impl WorkflowService + domain::executions::run::rerun_planner::RerunPlanner + 'static>,
+        engine: Arc<impl WorkflowService + domain::executions::admit::rerun_planner::RerunPlanner + 'static>,
     ) -> Self {
         let parts = Parts { bus: self.services.bus.clone(), ..self.parts() };
         Self {

@@ -49,7 +49,7 @@ impl Holder {
 }
 
 impl Workflows {
-    /// See [`assign_edits`](domain::executions::run::rerun_planner::RerunPlanner::assign_edits).
+    /// See [`assign_edits`](domain::executions::admit::rerun_planner::RerunPlanner::assign_edits).
     pub(super) async fn assign(&self, original: Id, input: Object, given: &Object) -> Result<Object, HandoffError> {
         let mut assigned = BTreeMap::<String, Object>::new();
         // Inherited edits come first, so that new ones replace them.

@@ -61,6 +61,7 @@ pub(crate) mod recursion;
 pub mod renewal;
 mod repeat;
 mod request;
+pub mod rerun_planner;
 pub(crate) mod retry_settings;
 pub mod settings;
 mod task;

@@ -11,7 +11,6 @@ mod job_reruns;
 pub mod output;
 pub mod post_run;
 pub mod remote_work;
-pub mod rerun_planner;
 pub(crate) mod retry_policy;
 pub mod rule_keys;
 pub(crate) mod running_claims;
