@@ -53,7 +53,7 @@ pub fn access_paths(template: &str, variable: &str, is_known: &dyn Fn(&str) -> b
             Some(path) => paths.push(path),
             None => {
                 others = operands(expr);
-                // The name of a method is no member.
+                // The name of a method isn't a member.
                 if let Expr::Call(call) = expr
                     && let Expr::GetAttr(method) = &call.expr
                 {

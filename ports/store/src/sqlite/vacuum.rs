@@ -30,7 +30,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(2);
 /// Decides when to release space; owned by the writer.
 #[derive(Debug, Default)]
 pub struct Vacuum {
-    /// Rows were deleted since it was last known that few pages are free.
+    /// Set after a deletion, until no more space is left to release.
     may_be_free: bool,
     /// Pages have moved. The files shrink once the log is copied.
     has_moved: bool,

@@ -110,7 +110,7 @@ fn of_filter(filter: &Filter<'_>, value: &Type, argument: Option<&Type>) -> Type
     match filter.name {
         name if is_default(name) && argument == Some(value) => value.clone(),
         name if is_default(name) => Type::Optional(Rc::new(value.clone())),
-        // The argument replaces what is no number.
+        // The argument replaces a value that isn't a number.
         "int" | "float" if argument.is_some_and(|default| *default != Type::Number) => Type::Unknown,
         "first" | "last" | "min" | "max" | "random" => value.element(),
         "list" | "sort" | "unique" | "select" | "reject" | "selectattr" | "rejectattr" => Type::list(value.element()),
