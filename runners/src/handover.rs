@@ -25,7 +25,7 @@ pub struct Handover {
 
 /// The decision of a runner to leave its attempt to the next node that takes its job.
 pub(crate) struct Departure {
-    /// A sentence that says what has kept this node from continuing, unless it is stopping.
+    /// A sentence that says why this node can't continue. It is `None` if the node is stopping.
     pub obstacle: Option<String>,
 }
 

@@ -61,7 +61,7 @@ pub struct LiveOutput {
 /// Writer, the queue that wakes it, and where it reports the number of bytes that it has stored.
 type WaitingWriter = (OutputWriter, mpsc::Receiver<()>, watch::Sender<u64>);
 
-/// The end of an attempt's output, which isn't stored yet. The commit of the result can take it, and so save one of its own.
+/// The end of an attempt's output, which isn't stored yet. Storing it in the commit of the result saves a commit.
 #[derive(Debug, Default)]
 #[must_use]
 pub struct LastOutput(Vec<OutputChunk>);
@@ -163,8 +163,8 @@ impl LiveOutput {
         let _ = wake.try_send(());
     }
 
-    /// Stores the remaining output but for a short end, or gives up with a warning after a timeout. Output that follows is
-    /// discarded.
+    /// Stores the remaining output, except for a short end, which it returns. Gives up with a warning after a timeout.
+    /// Output that follows is discarded.
     pub async fn finish(&mut self) -> LastOutput {
         self.pending.lock().add_tails();
         self.wake = None;

@@ -51,7 +51,7 @@ pub trait Runner: Send + Sync {
         Ok(())
     }
 
-    /// Removes each of a completed execution's hosts on which none of its processes is left. Stops nothing.
+    /// Removes from `hosts` each host on which the completed execution has no process left. Stops no process.
     async fn confirm_end(&self, _run: &mut Attempt<'_>, _hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {
         Ok(())
     }

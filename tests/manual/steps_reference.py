@@ -1,4 +1,4 @@
-"""Holds the reference of steps against their schema: each key has a heading, its types, a default and an example.
+"""Checks the reference of steps against their schema: each key has a heading, its types, a default and an example.
 
 Usage: steps_reference.py [PROGRAMS]. With programs, `squall pack validate` also checks every example of the page.
 """

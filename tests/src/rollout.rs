@@ -71,7 +71,7 @@ pub async fn prepare(api: &Api, sshd: &Sshd, address: &str) -> Result<()> {
 }
 
 impl Rollout {
-    /// Starts a rollout whose check fails if it `rolls_back`. The patches of that one don't wait.
+    /// Starts a rollout. If `rolls_back` is set, its check fails, and its patches don't wait at their gates.
     pub async fn start(api: &Api, sshd: &Sshd, rolls_back: bool) -> Result<Self> {
         let ledger = sshd.at(if rolls_back { "failing" } else { "passing" });
         std::fs::create_dir(&ledger)?;

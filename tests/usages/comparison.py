@@ -36,7 +36,8 @@ class Change:
     title: str
     patterns: list[str]
     releases: list[str]
-    # Text that only the old result has, and text that only today's has. Several are alternatives. `new` can be empty.
+    # `old` has text that only the old result contains, and `new` has text that only today's contains. Several entries
+    # are alternatives. `new` can be empty.
     old: list[str]
     new: list[str]
     unchanged: str
@@ -147,7 +148,7 @@ def breaks(results: dict[str, Observation], recordings: Recordings, changes: lis
 
 
 def failures(results: dict[str, Observation], recordings: Recordings, required: Collection[str]) -> Iterator[str]:
-    """Yields the usages that must work, but do so neither today nor on a release."""
+    """Yields the required usages that work neither today nor on any recorded release."""
     for usage, today in sorted(results.items()):
         if usage in required and not today.works and not promised(recordings, usage):
             yield f"broken: {usage}\n  no recorded release can do this, but it must work\n  today: {today.text}"

@@ -28,7 +28,7 @@ class Observation:
     works: bool
     # One line of JSON, without IDs and times.
     text: str
-    # Set if a wait reached its deadline, or the usage raised an exception. No exception accepts such a result.
+    # Set if a wait reached its deadline, or the usage raised an error. No listed exception can accept such a result.
     is_incomplete: bool = False
 
 

@@ -55,7 +55,8 @@ impl Names {
         Self { kind, origins }
     }
 
-    /// Returns the valid name for one of the inventory. It fails if that is also another's, since rights go by names.
+    /// Returns the valid name for a name in the inventory. Fails if the name has to change and would then collide with
+    /// another one, because rights are granted by name.
     pub fn translate(&self, name: &str) -> Result<String, String> {
         let valid = self.kind.valid_name(name);
         let others = self.origins.get(&self.kind.key(&valid)).into_iter().flatten();

@@ -40,8 +40,9 @@ fn full_scope(text: &str) -> String {
     if text.starts_with("st2kv.") { text.to_owned() } else { format!("st2kv.{text}") }
 }
 
-/// Returns the user whose keys are meant, by default the caller. Naming another user is 403, except for administrators,
-/// and for observers who only read, while RBAC is enabled. A limited token gets no further than an observer.
+/// Returns the user whose keys are meant, by default the caller. Naming another user is 403 unless RBAC is enabled.
+/// With RBAC, administrators may name another user, and observers may do so for reading. A limited token can at most
+/// read another user's keys.
 fn user<'a>(ctx: &'a RequestContext, given: Option<&'a str>, permission: Permission) -> Result<&'a str> {
     match given.filter(|user| !user.is_empty()) {
         Some(user) if user != ctx.identity.user => {

@@ -7,7 +7,8 @@ use model::{Clock, SystemClock, Timestamp};
 
 use crate::operators::support::{Gates, TEST_TIMEOUT, assert_ends_as};
 
-/// Waits until a node has restarted so many times. Returns when its last stop began, and when it was ready again.
+/// Waits until a node has restarted `count` times. Returns the time at which its last stop began, and the time at which
+/// it was ready again.
 async fn until_restarted(lab: &TestCluster, index: usize, count: usize) -> (Timestamp, Timestamp) {
     eventually("the node restarts", TEST_TIMEOUT, || async {
         let log = lab.nodes[index].log();

@@ -17,8 +17,8 @@ pub struct PausedWorkflow {
     pub tasks: BTreeSet<String>,
 }
 
-/// Pauses the workflows that had a running task, and returns them. No running execution starts a script afterwards: one that
-/// the archive shows as not started may have run since.
+/// Pauses the workflows that had a running task, and returns them. Also keeps running executions from starting any
+/// script, because a script that the archive shows as not started may have run since the backup.
 pub async fn prepare(store: &dyn Store, now: Timestamp) -> Result<Vec<PausedWorkflow>> {
     let query = unfinished::with_status(unfinished::statuses());
     let mut paused = BTreeMap::<Id, PausedWorkflow>::new();

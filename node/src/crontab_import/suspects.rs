@@ -41,7 +41,8 @@ pub fn user_column(command: &str, path: &str) -> Option<String> {
     )
 }
 
-/// Returns a warning if the command uses Squall's API, or a script on this machine that it names by its full path does.
+/// Returns a warning if the command uses Squall's API. Scripts on this machine that the command names by their full
+/// paths are searched too.
 pub fn api_call(command: &str) -> Option<String> {
     let caller = match mentions_api(command) {
         true => "the command",

@@ -29,8 +29,9 @@ pub enum Obstacle {
 }
 
 impl Obstacle {
-    /// Requires a majority of the voters among the peers. A group of one or two voters can never spare one, so there all
-    /// other voters are enough: the node then finds a majority when it starts.
+    /// Requires that the peers which are up form a majority of the voters. A group of one or two voters can never spare
+    /// one. In such a group, it is enough that all other voters are up: the node then finds a majority when it starts
+    /// again.
     pub fn find(is_voter: bool, peers: &[Peer]) -> Option<Self> {
         if let Some(stopping) = peers.iter().find(|peer| peer.state == PeerState::Stopping) {
             return Some(Self::OtherRestart(stopping.name.clone()));

@@ -50,7 +50,7 @@ impl Turn {
 
     /// Takes the turn, if the other nodes can do without this one.
     pub async fn take(&mut self) -> Result<(), Obstacle> {
-        // The only member needs no permit, which it couldn't store on a full disk.
+        // The only member of a group needs no permit. Requesting one would fail on a full disk.
         if self.group.status().members.len() <= 1 {
             return Ok(());
         }

@@ -13,8 +13,8 @@ const INTACT: &str = "reserve";
 /// The file's name while the disk counts as full.
 pub const IN_USE: &str = "reserve.in-use";
 
-/// The disk counts as full once less than one part in this many of the reserve's size is free beside it. It has room
-/// again with twice as much.
+/// The disk counts as full when the free space outside the reserve falls below the reserve's size divided by this. It
+/// has room again once twice that amount is free.
 const FULL_DIVISOR: u64 = 16;
 
 /// Bytes of a file system.

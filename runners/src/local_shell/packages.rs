@@ -42,7 +42,8 @@ pub enum Packages {
 impl Packages {
     /// `python` is the program that the script's first line names.
     pub async fn install(run: &mut Attempt<'_>, file: &Path, python: &str) -> Result<Self, AttemptError> {
-        // The other half of the time limit is for finding the packages in the system, and for running with them.
+        // The index gets at most half of the time limit. The rest is for finding the packages in the system, and for
+        // running the script with them.
         let index_timeout = Duration::from_secs(timeout_seconds(&run.parameters.runner)) / 2;
         let index_deadline = Instant::now() + index_timeout.min(MAX_INDEX_TIMEOUT);
         let mut script = Vec::new();

@@ -20,8 +20,8 @@ const SCAN_TIMEOUT: Duration = Duration::from_secs(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const SUDO_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The session of an attempt's first process. With a [mark](Process::mark), these are also the processes that a host's
-/// sweep would find: those with the mark, their descendants and their sessions.
+/// The processes in the session of an attempt's first process. If that process has a [mark](Process::mark), the members
+/// also include what a host's sweep would find: the processes with the mark, their descendants and their sessions.
 pub(super) struct Members {
     leader: Pid,
     search: Search,
@@ -93,7 +93,7 @@ impl Members {
         }
     }
 
-    /// Returns `false` if the search has failed, and found nothing.
+    /// Searches for the members. If the search fails, leaves `found` empty and returns `false`.
     async fn scan(&mut self) -> bool {
         let mut search = self.search.clone();
         let scan = move || search.run().map(|found| (search, found));
@@ -111,7 +111,8 @@ impl Members {
         }
     }
 
-    /// Signals these processes of other users with their siblings, or all if none is given. Returns `true` if sudo has.
+    /// Signals processes through sudo: those in `only` and their siblings, or the whole sessions if `only` is empty.
+    /// Returns `true` if sudo has succeeded.
     async fn signal_as_root(&self, signal: Signal, only: &[(Pid, Stat)]) -> bool {
         let number = |pid: Pid| pid.as_raw_nonzero().get();
         let sessions = BTreeSet::from_iter(self.search.sessions.iter().copied().map(number));

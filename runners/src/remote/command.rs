@@ -24,8 +24,8 @@ use crate::shell::sudo::NO_INPUT;
 
 /// Keeps the labeled shell from replacing itself with sudo, and from ending with the connection. Children don't inherit it.
 const KEEP_SHELL: &str = "trap : PIPE; ";
-/// Lets the command outlive its terminal. A hangup reaches only the session's leader, as long as that stays.
-/// A sweep recognizes this shell by its label, [`KEEP_SHELL`] and this text, and ends it last.
+/// Lets the command outlive its terminal. A hangup reaches only the session's leader, as long as the leader is alive. A
+/// sweep recognizes this shell by its label, [`KEEP_SHELL`] and this text, and ends it last.
 const KEEP_SESSION: &str = "trap : HUP; ";
 /// Lets a shell that waits for a step outlive the signals which the script sends to its own group, as with `kill 0`.
 const OUTLIVE_STEP: &str = "trap : HUP INT QUIT TERM USR1 USR2; ";
@@ -36,8 +36,9 @@ const IGNORE_HANGUP: &str = r#""{ [ \"\$(tty <&2)\$(tty <&3)\" = '$terminals' ] 
 /// Names the terminals of both streams for [`IGNORE_HANGUP`], because a wrapper on the host may redirect one. A line break
 /// between the names would shift the line numbers of root's command.
 const FIND_TERMINALS: &str = "{ terminals=$(tty <&2)$(tty <&3); } 3>&1; ";
-/// Follows root's command. The end of a session hangs up the terminal's foreground group, which has the command's background
-/// jobs. So another group takes the terminal, and kills the shell that would give it back.
+/// Runs after root's command. The end of a session hangs up the terminal's foreground group, which includes the
+/// command's background jobs. To spare them, another group takes over the terminal. It then kills the shell that would
+/// give the terminal back.
 const SPARE_BACKGROUND_JOBS: &str =
     "; code=$?; [ -t 0 ] && (/bin/sh -c 'exec 2>&0; set -m; (kill -9 $$); :'; :) 2>/dev/null; exit $code";
 
@@ -97,8 +98,8 @@ impl Command {
         let text = self.in_directory(workspace);
         let leave_fish = if fish::has_escapes(&text) { LEAVE_FISH } else { "" };
         let keep = if self.may_use_sudo() { KEEP_SHELL } else { "" };
-        // It greets on both streams, because a wrapper on the host may drop one.
-        // By `;`, because in `a && b &` the shell would put the whole list into the background, without input.
+        // The line greets on both streams, because a wrapper on the host may drop one. Its parts are joined with `;`,
+        // because in `a && b &` the shell would run the whole list in the background, without input.
         let text =
             format!("{}{LEAVE_CSH}{leave_fish}{keep}{GREET} >&2; {GREET}; eval \"$(cat)\"; {text}", self.label());
         Line { stdin: Some(self.assignments(workspace)), ..Line::verbatim(text) }

@@ -58,7 +58,7 @@ impl ExecLimits {
     }
 }
 
-/// A line that a host has answered with something else than a greeting. Its input is still open.
+/// A line that a host has answered with something other than a greeting. Its input is still open.
 pub struct UngreetedCommand {
     pub channel: Channel<Msg>,
     /// The messages so far.
@@ -84,7 +84,7 @@ impl HostSession<'_> {
             Ok(Err(error)) => return HostOutcome::without_output(self.lost(&error.to_string())),
             Ok(Ok(channel)) => channel,
         };
-        // A line for sudo doesn't greet, because the upload before it has.
+        // A line for sudo doesn't greet, because the upload before it has already greeted.
         let greets = !self.sweep.command.is_raw && !self.sweep.command.sudo;
         let running = RunningCommand::new(*self, channel, greets, live);
         let mut outcome = Box::pin(running.run(Some(line), deadline)).await;

@@ -18,7 +18,7 @@ pub fn has_escapes(command: &str) -> bool {
     command.contains(r"\\") || command.contains(r"\'")
 }
 
-/// Returns `true` unless each `\\` between single quotes is also in the text that the author wrote.
+/// Returns `true` if the command has a `\\` between single quotes that isn't in the text that the author wrote.
 pub fn may_have_inserted_escapes(command: &str, written: &str) -> bool {
     let mut pieces = command.split('\'');
     pieces.next();
@@ -26,7 +26,8 @@ pub fn may_have_inserted_escapes(command: &str, written: &str) -> bool {
     pieces.any(|piece| piece.contains(r"\\") && !written.contains(&format!("'{piece}'")))
 }
 
-/// Returns the start of a script for `sh` that takes the command away from `sh` if it is written for fish.
+/// Returns the start of a script for `sh`. If the command is written for fish, this code passes it to fish or refuses
+/// it.
 pub fn divert(command: &str, may_have_inserted_escapes: bool) -> String {
     let uses_fish = uses_fish(command);
     let sh_rejects = format!("! /bin/sh -n -c {ARGUMENT} 2>/dev/null");

@@ -11,8 +11,9 @@ const GREETING: &[u8] = b"\x1esquall-sh\x1e";
 /// A line greets on each stream. A wrapper on the host may drop one of them, or merge both.
 pub const GREETINGS_PER_LINE: usize = 2;
 
-/// Makes csh print [`CSH_GREETING`] and run nothing else. Only csh keeps both backslashes, and takes the rest of the line
-/// for a comment instead of rejecting it. Other shells never expand the word with `#`, which zsh may take for a pattern.
+/// Makes csh print [`CSH_GREETING`] and run nothing else. Only csh keeps both backslashes. It treats the rest of the
+/// line as a comment instead of rejecting it. Other shells never expand the word with `#`, which zsh might treat as a
+/// pattern.
 pub const LEAVE_CSH: &str = r#"[ "\\" = \\ ] || exec printf '\036%s\036' squall-csh#; "#;
 const CSH_GREETING: &[u8] = b"\x1esquall-csh\x1e";
 

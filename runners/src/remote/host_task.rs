@@ -147,7 +147,7 @@ impl<'a> HostRunner<'a> {
             matches!(sent, Ok(Err(UploadError::Failed(..) | UploadError::Taken(_) | UploadError::NoShell(..))));
         let Err(end) = sent.and_then(|sent| sent.map_err(|error| copy_failure(&error))) else { return Ok(()) };
         let is_proven = session.sweep.proof.is_given();
-        // The script's directory may by now be that of a node which has adopted a durable attempt.
+        // For a durable attempt, the directory may by now belong to a node that has adopted the attempt.
         if is_proven && !has_answered && !self.task.is_durable {
             workspace::remove(session.connection, session.host, &workspace.removal()).await;
         }
@@ -155,7 +155,8 @@ impl<'a> HostRunner<'a> {
         Err(Box::new(HostOutcome { may_still_run: !is_proven && !has_answered, ..HostOutcome::without_output(end) }))
     }
 
-    /// Stores the output files, and then `removes` the workspace. Returns `None` if the execution is stopped meanwhile.
+    /// Stores the output files. If `removes` is set, it then removes the workspace. Returns `None` if the execution is
+    /// stopped meanwhile.
     pub async fn fetch_files(
         &self,
         session: HostSession<'_>,

@@ -17,8 +17,8 @@ use super::{RemoteShell, destinations};
 use crate::runner::{Attempt, AttemptError};
 use crate::stop::StopReason;
 
-/// Ends a lost attempt's command, and removes its files. Takes the hosts that confirm its end out of `unconfirmed`. Logins
-/// that fail are repeated: one fault may have cut off both the node and the hosts.
+/// Ends a lost attempt's command, and removes its files. Each host that confirms the end is removed from `unconfirmed`.
+/// Failed logins are retried, because the same fault may have cut off both the lost node and the hosts.
 pub async fn stop_on_hosts(
     run: &Attempt<'_>,
     mut hosts: Vec<Destination>,
@@ -41,7 +41,8 @@ pub async fn stop_on_hosts(
     }
 }
 
-/// Takes the hosts on which a completed execution has no process left out of `unconfirmed`, and removes its files there.
+/// Asks the hosts of a completed execution whether any of its processes is left. A host that has none is removed from
+/// `unconfirmed`, and the execution's files there are deleted.
 pub async fn confirm_end(
     runner: &RemoteShell,
     run: &Attempt<'_>,
@@ -53,7 +54,7 @@ pub async fn confirm_end(
     }
     let removal = &Workspace::removal_of_any(command.execution, script.as_ref());
     let mut hosts = destinations(run, &run.parameters.runner, "private_key").await?;
-    // Hosts that never answer must not use up the time of the same others in each check.
+    // The order varies between checks, so that hosts that never answer don't always starve the same other hosts.
     let first = usize::try_from(run.services.now().as_micros()).unwrap_or_default() % hosts.len().max(1);
     hosts.rotate_left(first);
     let leftovers =

@@ -171,7 +171,7 @@ impl RemoteShell {
     }
 }
 
-/// Returns `true` if the attempt's scripts are to outlive the node. One that another node has begun stays so.
+/// Returns `true` if the attempt's scripts are to outlive the node. An attempt that another node began stays durable.
 fn is_durable(run: &Attempt<'_>) -> bool {
     run.execution.is_under_way_elsewhere()
         || durability::is_durable(run.services, run.action, run.parameters.runner.get(DURABLE_PARAMETER))

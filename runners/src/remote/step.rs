@@ -37,7 +37,7 @@ pub async fn send(channel: &Channel<Msg>, line: &Line) -> Result<(), russh::Erro
     if let Some(input) = &line.stdin {
         channel.data_bytes(input.clone()).await?;
     }
-    // A terminal's input has no end. OpenSSH ignores one, and Dropbear 2025.89 answers it by hanging up the terminal.
+    // A terminal's input can't be closed. OpenSSH ignores an EOF, and Dropbear 2025.89 hangs up the terminal.
     if line.wants_terminal { Ok(()) } else { channel.eof().await }
 }
 

@@ -20,7 +20,8 @@ impl SudoCall {
         if self.resets_environment { "" } else { "$(grep -qs sudo-rs \"$(command -v sudo)\" || echo -E)" }
     }
 
-    /// For a command that has exited with 1: returns sudo's answer to this call, unless the command has begun.
+    /// Finds out why a command has exited with 1. Returns sudo's answer to this call, or `None` if the command had
+    /// begun.
     pub async fn check(self, connection: &Connection, workspace: &Workspace<'_>) -> Option<String> {
         // A command that has begun has removed the file. The first message may have been in any language.
         let (file, option) = (workspace.environment(), self.environment_option());

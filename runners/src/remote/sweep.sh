@@ -13,9 +13,10 @@ printf 'a\000b' | grep -qF b || search=-lszF
 printf 'a\000b' | grep $search b >/dev/null || exit 1
 
 # Prints `session N` and `process N` for what belongs to the execution, and `unknown` if only root could rule out more.
-# A shell that only waits for sudo is printed as `keeper N`, and so is the leader of its session. The end of that leader
-# would hang up the command during its cleanup. `relay N` is a sudo, which would pass on a second SIGTERM. Only root
-# can do without that.
+# A shell that only waits for sudo is printed as `keeper N`, and so is the leader of its session. If that leader ended,
+# the command would get a hangup during its cleanup.
+# `relay N` is a sudo, which would pass on a second SIGTERM. Only a sweep as root prints relays, because only root can
+# signal their children directly.
 # The sessions of the previous scan are passed in, because they outlast the marked processes that led to them.
 # shellcheck disable=SC2062
 scan() {
@@ -80,7 +81,7 @@ while found=$(scan); do
             [ "$mode" = first ] && ! kill -0 "$process" && [ -d "$process" ] && exit 3
         done
         began=$now
-        # A keeper that went on would end with sudo, which may be before the last process of the command.
+        # Without this, a keeper would exit with sudo, possibly before the last process of the command.
         kill -s STOP $keepers
         kill -s TERM $processes
     elif [ $((now - began)) -ge "$grace" ]; then

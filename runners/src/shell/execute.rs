@@ -78,7 +78,7 @@ pub async fn uses_sudo(run: &Attempt<'_>) -> Result<bool, AttemptError> {
     Ok(limited.as_ref().unwrap_or(&run.host.users).line("", sudo, None).uses_sudo)
 }
 
-/// Returns the users for an action that may not have the node's usual ones.
+/// Returns the restricted set of users for an action, or `None` if the node's usual users apply.
 async fn limited_users(run: &Attempt<'_>, sudo: bool) -> Result<Option<RunAs>, AttemptError> {
     let of_team = run.team_user().await?.map(|user| run.host.users.for_team(user));
     let is_limited = sudo && run.host.options.limits_sudo_with_rbac && run.services.rbac.is_on();

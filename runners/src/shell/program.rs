@@ -56,7 +56,8 @@ impl Surroundings {
         let (pipes, stdout, stderr) = Pipes::open(line.user.as_ref())?;
         let mut descriptors = vec![(stdout, 1), (stderr, 2)];
         if line.uses_sudo {
-            // Lets the user behind sudo open `/dev/stdout` and `/dev/stderr`. Only who may trace the process finds its pipes.
+            // Lets the user behind sudo open `/dev/stdout` and `/dev/stderr`. Other users can find these pipes only if
+            // they may trace the process.
             descriptors.iter().try_for_each(|(pipe, _)| rustix::fs::fchmod(pipe, Mode::from_raw_mode(0o622)))?;
         }
         if let Some(input) = &line.stdin {

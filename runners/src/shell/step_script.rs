@@ -23,8 +23,9 @@ impl StepScript {
         Some(Self { text: action.step_script()?.to_owned(), names: StepNames::of(action) })
     }
 
-    /// Returns the program that reads the file, and the arguments before that. The file itself isn't executed: that fails
-    /// on a `noexec` mount, and while a process that another thread is starting still has it open.
+    /// Returns the interpreter, and the arguments that precede the file's name. The file itself isn't executed, because
+    /// that fails on a `noexec` mount. It also fails while a process that another thread is starting still has the file
+    /// open.
     pub fn interpreter(&self) -> (&str, Vec<&str>) {
         let Some(line) = self.text.lines().next().and_then(|line| line.strip_prefix("#!")).map(str::trim) else {
             return (BASH, BASH_OPTIONS.into());

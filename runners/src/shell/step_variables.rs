@@ -65,7 +65,7 @@ impl StepNames {
         )
     }
 
-    /// Returns a program that runs this one in a shell which can assign all names, even if `/bin/sh` is bash.
+    /// Wraps `program` so that it runs in a shell that can assign all of the names, even if `/bin/sh` is bash.
     pub fn with_free_names(&self, program: String) -> String {
         let is_protected = |name: &&String| PROTECTED_BY_BASH.contains(&name.as_str()) || name.starts_with("BASH_");
         let empty = Vec::from_iter(self.0.iter().filter(is_protected).map(|name| format!("{name}=")));
@@ -82,7 +82,7 @@ pub fn check(variables: &Environment) -> Result<(), AttemptError> {
         if [EXECUTION_VARIABLE, OUTPUT_VARIABLE].contains(&name.as_str()) || name.starts_with(CARRIER) {
             return Err(refusal(name, "Squall sets it. Choose another name"));
         }
-        // Bash counts on from a number of seconds.
+        // Bash keeps an inherited `SECONDS` only if it is a number, and continues counting from it.
         if REPLACED_BY_BASH.split(' ').any(|own| own == name) || (name == "SECONDS" && value.parse::<u32>().is_err()) {
             return Err(refusal(name, "bash would replace its value. Choose another name, or assign it in the script"));
         }

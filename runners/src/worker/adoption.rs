@@ -12,7 +12,7 @@ use crate::handover::Departure;
 use crate::runner::{AttemptError, AttemptOutcome};
 use crate::stop::{StopReason, StopReceiver};
 
-/// Applies to a claimed attempt what has happened before this node had it.
+/// Applies the stored state of a claimed attempt: whether it is durable, and whether its cancellation has begun.
 pub fn begin(shared: &Shared, claimed: &Execution, stop: &StopReceiver) {
     stop.handover().set_possible(claimed.adoptable);
     if claimed.adoptable && claimed.status == Status::Canceling {
@@ -30,8 +30,8 @@ pub async fn require_startable(shared: &Shared, claimed: &Execution, stop: &Stop
     refusal.map_or(Ok(()), |refusal| Err(AttemptError(refusal)))
 }
 
-/// Returns the outcome of an adopted attempt that this node can't continue. Its scripts may still run, so that is no
-/// failure: other nodes try until their time limit.
+/// Returns the outcome of an adopted attempt that this node can't continue. This isn't a failure, because its scripts
+/// may still run. Other nodes keep trying until the scripts' time limit.
 pub fn after_error(shared: &Shared, claimed: &Execution, stop: &StopReceiver, error: &str) -> AttemptOutcome {
     let hosts = claimed.unconfirmed_hosts();
     let text = format!("Node {} can't follow the script: {error}", shared.host.options.hostname);

@@ -78,7 +78,7 @@ impl RunnerLoad {
         self.running.count_bound()
     }
 
-    /// Returns the claimed actions among these, oldest first.
+    /// Returns the claimed actions that would end with the node, oldest first.
     pub fn actions(&self) -> Vec<RunningAction> {
         let durable = self.running.durable();
         self.running.actions().into_iter().filter(|action| !durable.contains(&action.id)).collect()

@@ -285,7 +285,8 @@ impl NodeHost {
         }
     }
 
-    /// Records the origin of a workflow's result for its parent, which expects untrusted text of untrusted parameters.
+    /// Records the origin of a workflow's result for its parent. If the workflow has untrusted parameters, the parent
+    /// already treats the result as untrusted.
     async fn record_origin(
         &self,
         execution: Versioned<Execution>,

@@ -8,7 +8,8 @@ use serde_json::Value;
 
 use crate::runner::Attempt;
 
-/// The variables that show the execution's context, each with the member that has it, if any.
+/// The variables that show the execution's context. Each has the name of the member that holds the context, or `None`
+/// if the variable itself is the context.
 type ContextVariables = [(&'static str, Option<&'static str>); 2];
 
 /// Mistral has these too.

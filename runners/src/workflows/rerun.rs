@@ -34,7 +34,7 @@ pub struct Rerun {
     pub input: Object,
     pub is_failed_only: bool,
     pub after_rollback: Option<AfterRollback>,
-    /// Steps of child workflows from which these start again, instead of continuing.
+    /// The steps at which child workflows start again, instead of continuing.
     pub restarts: Vec<String>,
 }
 

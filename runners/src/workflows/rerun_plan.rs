@@ -48,7 +48,7 @@ impl Rerun {
             Some(TaskPath::parse(name)).filter(|path| path.covers(task, *item))?.rest.map(str::to_owned)
         };
         let is_whole = self.paths().any(|path| path.covers(task, *item) && path.rest.is_none());
-        // The input for an item replaces that for its task.
+        // The input for an item replaces the input for its task.
         let mut edits = Vec::from_iter(&self.input);
         edits.sort_by_key(|(name, _)| TaskPath::parse(name).item.is_some());
         let part = Self {
@@ -166,7 +166,8 @@ impl Workflows {
         })
     }
 
-    /// Returns none for a workflow that never began. A step that didn't start when its turn came counts as a failed instance.
+    /// Returns the workflow's task instances. The list is empty if the workflow never began. A step that didn't start
+    /// when its turn came counts as a failed instance.
     pub(super) async fn task_instances(&self, execution: Id) -> Result<Vec<WorkflowTask>, HandoffError> {
         let head = match self.head_behind(execution).await {
             Err(HandoffError::Refused(_)) => return Ok(Vec::new()),

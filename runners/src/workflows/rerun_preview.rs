@@ -190,8 +190,8 @@ impl Workflows {
         })
     }
 
-    /// Adds the action of a task's former execution, and the hosts that admission would record for its repetition. Returns
-    /// the hosts on which it hasn't succeeded, and that the edits leave out.
+    /// Adds to `start` the action of a task's former execution, and the hosts that admission would record for its
+    /// repetition. Returns the hosts on which the former execution didn't succeed and that the edits leave out.
     async fn describe(
         &self,
         former: Id,

@@ -118,8 +118,8 @@ impl JobDecider {
 
     /// Decides about a job of that page.
     pub fn decide(&mut self, job: &Job, now: Instant, time: Timestamp) -> Decision {
-        // Polls of outside systems, and further tries to adopt an attempt, are enqueued nowhere else. Each is new, unless it is
-        // late and its job may still wait.
+        // Only recovery enqueues polls of outside systems and further tries to adopt an attempt. Each one counts as a
+        // new job. A late one is the exception, because its earlier job may still be in the queue.
         let poll_at = match job {
             Job::Execution { hint: Some(execution), .. } if is_external(execution) || execution.awaits_adoption() => {
                 execution.check_at

@@ -22,7 +22,8 @@ const INTERVAL: Duration = Duration::from_secs(5);
 /// Checks the permits until `stop`:
 ///
 /// * A permit in the store whose execution is completed or gone is deleted and released.
-/// * That of a host may have been kept. It is released once nothing can still run there, and runners are asked to look.
+/// * The permit of a host may have been kept on purpose. It is released once nothing can still run on the host.
+///   Runners are asked to check that.
 /// * When the coordinator has lost its state, it is told who has permits. The schedulers request again for the
 ///   executions that wait, and correct the keys for which they do. For the others, the store would reject a slot that is
 ///   taken, but not a free one while higher slots are still taken, as after a threshold was lowered.

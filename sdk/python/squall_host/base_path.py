@@ -79,7 +79,11 @@ class _FallbackLoader(SourceFileLoader):
 
 @functools.lru_cache(maxsize=None)
 def _needed_modules(directory: str, system: tuple[str, ...]) -> frozenset[str]:
-    """Returns the top-level modules of the set's packages that the system lacks, or has in too old a version for these."""
+    """Returns the top-level modules of the needed packages of the set.
+
+    A package is needed if the system lacks it, or if another needed package requires a newer version than the system
+    has.
+    """
     own = {name: entry for name, _, entry in _packages(directory)}
     versions = {name: version for path in reversed(system) for name, version, _ in _packages(path)}
     needed = [name for name in own if name not in versions]

@@ -88,7 +88,8 @@ impl Site {
         self.bed.older_pack(&Vec::from_iter(files.iter().map(|(path, text)| (&**path, &**text)))).await
     }
 
-    /// Runs steps in all places, and requires the exit code, stdout and stderr that each comes with.
+    /// Runs each case's step in all places. Fails unless its exit code, stdout and stderr are those that the case
+    /// expects.
     async fn require(&self, cases: &[(Value, Value)]) -> Result<()> {
         self.add_workflows("cases", |_| cases.iter().map(|(step, _)| step.clone()).collect()).await?;
         let run = async |place: &String| self.bed.ends(&format!("older.{place}_cases"), json!({})).await;

@@ -66,7 +66,7 @@ class Scene:
         self.settle(self.node.run(f"{self.pack}.{name}", parameters))
 
     def received(self) -> list[str]:
-        """Returns a line for each message, up to one that it sends last."""
+        """Sends a final message, and returns a line for each message that arrived before it."""
         self.node.run("core.notify", {"route": f"{self.pack}.oncall", "subject": END})
         self.expect(END)
         lines: list[str] = []

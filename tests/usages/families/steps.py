@@ -106,7 +106,7 @@ def continue_after_repair(node: Node) -> Observation:
 
 
 def continue_with_changed_file(name: str, keys: Json, fields: Json) -> Usage:
-    """The script of a failed step is corrected. The step also gets `keys`, and its file `fields`."""
+    """Corrects the script of a failed step. Also adds `keys` to the step, and `fields` to its file."""
     owner = identifier("steps_changed", name)
     step = {"name": "work", "run": "false"}
 

@@ -10,7 +10,7 @@ from ..observers import denied, run
 from ..usage import Json, Usage, one_in
 from ..values import TEMPLATES, VALUES
 
-# These get every value, and every template gets these values. The other combinations are thinned out.
+# The common templates get every value, and every template gets the common values. Other combinations are thinned out.
 COMMON_TEMPLATES = ("quoted", "after-dashes", "variable-and-pipe", "double-quotes", "single-quotes", "bare")
 COMMON_VALUES = ("word", "words", "apostrophe", "pipe", "semicolon", "days-ago", "option")
 OFFERED_TEMPLATES = (*COMMON_TEMPLATES, "lower", "through-default")

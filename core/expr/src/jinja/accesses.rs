@@ -27,8 +27,8 @@ pub enum Access {
     Length,
 }
 
-/// Returns the accesses that follow each use of a variable. The template may read all of the part at which a path ends.
-/// Keys read only variables that `is_known` accepts. Returns `None` if the template is invalid.
+/// Returns the path of accesses that follows each use of a variable, or `None` if the template is invalid. The template
+/// may read anything below the end of a path. The keys in a path read only variables that `is_known` accepts.
 pub fn access_paths(template: &str, variable: &str, is_known: &dyn Fn(&str) -> bool) -> Option<Vec<Vec<Access>>> {
     // This applies the limits on size and depth.
     compile(template, false).ok()?;
@@ -113,7 +113,7 @@ impl Reader<'_> {
         text_of(key).map(|name| Access::Name(name.to_owned())).or_else(|| self.written(key).map(Access::Key))
     }
 
-    /// Returns the text of an expression that has the same value wherever the known variables have theirs.
+    /// Returns the source text of an expression if its value depends only on constants and known variables.
     fn written(&self, expr: &Expr<'_>) -> Option<String> {
         Some(match expr {
             Expr::Var(found) if (self.is_known)(found.id) => found.id.to_owned(),

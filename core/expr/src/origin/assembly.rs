@@ -23,7 +23,7 @@ pub(super) fn marks(function: &str, mut operands: Vec<Operand<'_>>, result: &Val
         Value::Array(_) | Value::Object(_) => rearranging::marks(function, &operands, result),
         _ => None,
     };
-    // A user who makes a filter replace their first character with a dash has put it there.
+    // A user can choose their text so that the filter replaces its start with a dash. That dash counts as theirs.
     if matches!(function, "replace" | "regex_replace")
         && result.as_str().is_some_and(|text| text.starts_with('-'))
         && let Some(text) = operands.first_mut()
@@ -77,7 +77,7 @@ fn compose(function: &str, operands: &[Operand<'_>]) -> Option<Composition> {
     Some(composed)
 }
 
-/// Fills `%s`, `%d`, `{}`, `{0}` and `{name}`. With `takes_tuple`, a single list has the values.
+/// Fills `%s`, `%d`, `{}`, `{0}` and `{name}`. With `takes_tuple`, a single list supplies the positional values.
 fn format(pattern: &str, values: &[Operand<'_>], takes_tuple: bool) -> Option<Composition> {
     let positional = |at: usize| match values {
         [Operand { value: Value::Array(items), marks, .. }] if takes_tuple => {

@@ -27,8 +27,8 @@ impl Inputs for Named<'_> {
     }
 }
 
-/// Returns the marks of what a value with templates was rendered to. `marks` returns those of a variable, or without a name
-/// those of all.
+/// Returns the marks of `rendered`, which is the result of rendering `template`. The callback `marks` returns the marks
+/// of the named variable, or of all variables if it gets `None`.
 pub fn trace_rendered(
     template: &Value,
     rendered: &Value,

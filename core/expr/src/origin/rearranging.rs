@@ -30,9 +30,9 @@ const FUNCTIONS: [&str; 16] = [
 /// The marks of all keys and scalars, by their JSON. Equal ones share their marks.
 type Pieces = BTreeMap<String, Marks>;
 
-/// Returns `None` for any other function, and for a result with a piece that no operand has.
+/// Returns `None` if the function isn't in [`FUNCTIONS`], or if the result has a key or scalar that no operand has.
 pub(super) fn marks(function: &str, operands: &[Operand<'_>], result: &Value) -> Option<Marks> {
-    // A function of one value that is all a user's keeps that simpler mark.
+    // If a user has chosen all of the only operand, one mark for the whole result is enough.
     let is_whole = matches!(operands, [only] if !only.marks.is_empty() && only.marks.covers_key(""));
     if is_whole || !FUNCTIONS.contains(&function) {
         return None;

@@ -206,7 +206,7 @@ impl Kind {
             if arguments.is_empty() {
                 return member;
             }
-            // The default comes first, because `code` also has its value.
+            // The default must precede the member, because `code` evaluates to the default if the member is missing.
             arguments.push(Term::new(code, member));
         } else if is_source(name) || name == DATASTORE {
             arguments.push(Term::new(Code::None, Self::read(name)));
@@ -214,12 +214,12 @@ impl Kind {
         Self::function(name, arguments)
     }
 
-    /// Creates `st2kv(key, …)`. A caller who completes the name of a system key selects one of the author's values.
+    /// Creates `st2kv(key, …)`. A caller who completes the name of a system key only selects among the author's values.
     fn key(mut arguments: Vec<Term>) -> Self {
         let name = arguments.first().filter(|key| key.label.is_none()).and_then(Term::prefix);
         if name.is_some_and(|name| name.starts_with("system.")) {
             let selectors = vec![arguments.remove(0)];
-            // A default is one of two possible values, so it isn't the only operand.
+            // This stands for the key's value. Without it, a default would be taken for the only possible result.
             arguments.push(Term::constant(Value::Null));
             return Self::Function { name: String::new(), operands: arguments, selectors };
         }

@@ -36,7 +36,7 @@ pub(crate) fn passed_on(marks: Marks) -> Marks {
 }
 
 impl Template {
-    /// Returns the marks of a result. It is `None` if it is too large to be examined.
+    /// Returns the marks of a result. `result` is `None` if the value is too large to examine.
     pub(crate) fn trace(&self, result: Option<&Value>, inputs: &dyn Inputs) -> Marks {
         if self.reads().all(|read| inputs.marks(read).is_empty()) {
             return Marks::default();

@@ -50,7 +50,8 @@ impl<'v> Fragments<'v> {
         Ok(value)
     }
 
-    /// Returns the marks of the rendered value. `given` are those of the value before, and `marks_of` returns a variable's.
+    /// Returns the marks of the rendered value. `given` has the marks of the value before rendering. `marks_of` returns
+    /// the marks of a variable.
     pub(super) fn trace(
         &self,
         given: &Marks,

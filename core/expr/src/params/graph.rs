@@ -57,7 +57,7 @@ impl Node<'_> {
 enum Template<'v> {
     /// With its source.
     Text(Arc<Compiled>, &'v Value),
-    /// The JSON of a list or object, with that list or object.
+    /// The template compiled from the JSON of a list or object, and the original list or object.
     Container(Arc<Compiled>, &'v Value),
     Fragments(Fragments<'v>),
 }

@@ -54,12 +54,13 @@ pub(crate) fn ranges(list: &str) -> impl Iterator<Item = Range<usize>> {
     list.split([',', '\n']).map(range).filter(|range| !range.is_empty())
 }
 
-/// The filter. It leaves other values than texts as they are.
+/// The filter that splits a text into hosts. It returns any other value unchanged.
 pub(super) fn split(value: &Jinja) -> Jinja {
     value.as_str().map_or_else(|| value.clone(), |list| ranges(list).map(|range| &list[range]).collect())
 }
 
-/// Returns the template with the filter after these variables, wherever it needs a list; `None` if it needs none.
+/// Inserts the splitting filter after the variables in `names`, wherever the template needs a list. Returns `None` if
+/// there is no such place.
 pub(super) fn rewrite(text: &str, need: Need, names: &[String]) -> Option<String> {
     if !names.iter().any(|name| text.contains(name)) {
         return None;

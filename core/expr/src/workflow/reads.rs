@@ -18,7 +18,8 @@ use crate::yaql;
 
 /// The field of a step that has an entry for each item.
 const RESULTS: &str = "results";
-/// Maximum number of such entries that have marks of their own. In a longer list, the marks of items cover all of it.
+/// Maximum number of entries of `results` that are marked one by one. A longer list is marked as a whole, with the
+/// marks of its items.
 const MAX_MARKED_ENTRIES: usize = 128;
 
 /// Returns `false` if a read certainly gets no untrusted data.

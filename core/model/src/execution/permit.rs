@@ -18,8 +18,8 @@ pub struct GrantedPermit {
 }
 
 /// An occupied slot of a policy key. It exists from the commit that lets the execution start until the commit of its
-/// completed status; that of a host may last longer. The id is derived from key and slot, so a slot is never occupied
-/// twice, and no more executions can run than there are slots.
+/// completed status. The permit of a host may last longer. The id is derived from key and slot, so a slot is never
+/// occupied twice, and no more executions can run than there are slots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Permit {
     pub id: Id,

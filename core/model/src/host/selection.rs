@@ -21,7 +21,7 @@ pub struct HostSelection {
     pub groups: BTreeMap<String, Vec<String>>,
     /// Members of groups that are left out, each with the reason.
     pub skipped: BTreeMap<String, String>,
-    /// For a workflow: those whose rights its tasks need on nodes of release 0.5.0, which don't read the marks of values.
+    /// For a workflow: the users whose rights its tasks need on nodes of release 0.5.0. Those nodes don't read marks.
     pub suppliers: BTreeSet<OwnedPrincipal>,
 }
 

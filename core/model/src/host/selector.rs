@@ -76,8 +76,9 @@ pub fn list_in(value: &Value) -> Option<String> {
     Some(items.iter().filter(|item| !item.is_null()).map(Value::as_str).collect::<Option<Vec<_>>>()?.join(","))
 }
 
-/// Returns the items of a list, or of an array of lists, of which users have chosen a part. An author who completes a
-/// selector with a permitted value, as in `host:web{{ number }}`, lends the user their own right to the host.
+/// Returns the items that users have chosen wholly or in part. `value` is a list of hosts, or an array of such lists.
+/// An item is left out if a user has only completed the author's selector with a permitted value, as in
+/// `host:web{{ number }}`. The author's right to the host applies then.
 pub fn chosen_items<'v>(value: &'v Value, marks: &Marks) -> Vec<HostItem<'v>> {
     match value {
         Value::String(list) => {

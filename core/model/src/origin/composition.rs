@@ -56,7 +56,8 @@ impl Composition {
         self.text.push_str(text.get(part).unwrap_or_default());
     }
 
-    /// Returns the marks of a rendered string; `None` if it isn't this one. Templates differ in the last line break.
+    /// Returns the marks of `rendered`, or `None` if it differs from the composed string. Trailing line breaks are
+    /// ignored, because templates differ in whether they keep them.
     pub fn into_marks(self, rendered: &str) -> Option<Marks> {
         if self.text.trim_end_matches('\n') != rendered.trim_end_matches('\n') {
             return None;

@@ -34,11 +34,11 @@ pub enum Chooser {
 pub enum Form {
     /// The user has set the parameter itself.
     Set,
-    /// A template has passed the text on, with none of its author's.
+    /// A template has passed the user's text on, without adding text of its author.
     Passed,
     /// The part is computed from the text. Only these signs in it can be the user's.
     Computed(Signs),
-    /// It is a number, or the author has limited it with a pattern. The user was still free to place these signs.
+    /// The part is a number, or the author has limited it with a pattern. The user was still free to place these signs.
     Permitted(Signs),
 }
 
@@ -83,7 +83,8 @@ impl Mark {
         self.path.is_empty() && self.extent == Extent::Value
     }
 
-    /// Returns the form that the mark has once its place is lost. Without the value, it may have had any sign.
+    /// Returns the form that the mark takes when its position in the value is lost. If `value` is `None`, the marked
+    /// part may have had any sign.
     pub fn computed_form(&self, value: Option<&Value>) -> Form {
         let (Form::Set | Form::Passed) = self.form else { return self.form };
         let part = value.and_then(|value| self.path.iter().try_fold(value, |value, key| member_of(value, key)));
@@ -216,7 +217,7 @@ impl Marks {
         self.0.iter().any(|mark| mark.path.is_empty() || (mark.path == [key] && mark.extent == Extent::Entry))
     }
 
-    /// Returns the marks of anything that is computed from the value, which is `None` if it isn't known.
+    /// Returns the marks of anything that is computed from the value. `value` is `None` if it isn't known.
     pub fn computed(&self, value: Option<&Value>) -> Self {
         let mut forms = BTreeMap::<&Chooser, Form>::new();
         for mark in &self.0 {
@@ -237,8 +238,8 @@ impl Marks {
         marks
     }
 
-    /// Returns the marks of what a program makes of the value. Nobody knows what that is, unless the author has permitted
-    /// the value. Even then, the program may repeat an option, a selector or an address.
+    /// Returns the marks of the output of a program that gets the value. The output may contain any sign, unless the
+    /// author has permitted the value. Even for a permitted value, it may repeat an option, a selector or an address.
     pub fn processed(&self) -> Self {
         let form = |mark: &Mark| match (&mark.by, mark.form) {
             (Chooser::Limited(_), Form::Permitted(signs)) => signs.contains(':').then_some(mark.form),

@@ -10,8 +10,9 @@ use super::Signs;
 /// The signs of names, versions, addresses and paths.
 const PLAIN: &str = "-_.,:=+/@";
 
-/// Returns the signs of a text that its user was free to place. Returns `None` if the pattern permits nothing: if it matches
-/// only a part of the text, has a wildcard, or leaves the syntax of a shell to the user.
+/// Returns the signs in a text that the user was free to place. Returns `None` if the pattern doesn't count as a
+/// permission. That is the case if it matches only part of the text, has a wildcard, or lets the user write shell
+/// syntax.
 pub(super) fn free_signs(pattern: &str, text: &str) -> Option<Signs> {
     let classes = classes(pattern)?;
     if !is_match(pattern, text)? {

@@ -53,7 +53,7 @@ impl Signs {
         Self(self.0 & !bit(sign))
     }
 
-    /// Returns the signs that a filter can take from a text with these.
+    /// Returns the signs that a filter can produce from a text that has these signs. An escape can decode to any sign.
     pub fn decoded(self) -> Self {
         if self.contains_any(ESCAPES) { Self::ALL } else { self }
     }

@@ -20,7 +20,7 @@ pub struct ExecutionMarks {
     /// The members of the context that a client has set.
     #[serde(skip_serializing_if = "Marks::is_empty")]
     pub context: Marks,
-    /// The keys of the datastore that its templates read, and that their user can set.
+    /// The datastore keys that the execution's templates read and that a user can set for themselves.
     #[serde(skip_serializing_if = "Marks::is_empty")]
     pub datastore: Marks,
     /// For a completed workflow or inquiry: the parts of its result.

@@ -8,7 +8,7 @@ use crate::{Action, WorkflowLanguage};
 pub struct Conventions {
     /// Output that is valid JSON becomes its value, so `1.10` becomes `1.1`.
     pub parses_output: bool,
-    /// On a host, sudo gets a terminal, which mixes stderr into stdout, only if it demands one.
+    /// On a host, sudo gets a terminal only if it demands one, because a terminal mixes stderr into stdout.
     pub keeps_stderr: bool,
     /// It gets a token even if its pack lists no permissions.
     pub has_token_by_default: bool,
@@ -30,7 +30,7 @@ impl Capabilities {
 impl Action {
     /// Returns what the action runs, given what its runner would.
     pub(super) fn program(&self, of_runner: Program) -> Program {
-        // The metadata of an action can't have the keys of any other language.
+        // Only a file of steps can be its own entry point: metadata can't have the keys of another workflow language.
         let is_own_definition = || {
             self.runner_type == WorkflowLanguage::Orquesta.runner_type()
                 && self.metadata_file.strip_prefix("actions/") == Some(&self.entry_point)

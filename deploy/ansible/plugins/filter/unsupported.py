@@ -31,7 +31,7 @@ _value:
 OLDEST_RABBITMQ = (3, 10)
 # The only series before 4.0 that forms a cluster with later ones.
 LAST_RABBITMQ_3 = (3, 13)
-# From this series on, MongoDB's allocator fails on the kernels from the first version up to, but excluding, the second.
+# From this series on, MongoDB's allocator fails on a range of kernels. The range excludes its upper bound.
 MONGODB_WITH_KERNEL_LIMITS = (8, 0)
 KERNELS_WITHOUT_MONGODB = ((6, 19), (7, 0, 14))
 

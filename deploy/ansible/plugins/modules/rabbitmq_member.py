@@ -158,7 +158,7 @@ class Member:
         if self.name not in self.others().members and self.module.run_command(["rabbitmqctl", "force_boot"])[0] == 0:
             marker = Path(self.data_dir, "force_load")
             self.service.stop()
-            # On a slow host, the broker that was still booting may have used up the command's marker.
+            # On a slow host, a broker that was still booting may have consumed the marker that `force_boot` created.
             marker.touch()
             self.service.restart(BOOT_TIMEOUT)
             # If the broker failed for another reason, a later start must not be forced.

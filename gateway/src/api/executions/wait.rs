@@ -105,7 +105,7 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         }
         let kept = wait_for_ended_work(ctx, execution, &keys).await?;
         let mut reason = if kept.is_some() { Some(WaitReason::Policy) } else { reason(execution, now) };
-        // It may have been granted some of its hosts since it was read.
+        // The execution may have been granted some of its hosts since it was read.
         let is_foreign = |policy: &&PolicyWait| policy.holders.iter().all(|holder| holder.id != execution.id);
         let closed = closed.or(kept).or_else(|| policies.iter().filter(is_foreign).find_map(describe_lock));
         let inquiry = pause::find_awaited(ctx.services(), execution).await?;
@@ -228,7 +228,7 @@ async fn wait_of_task(ctx: &RequestContext, workflow: &Execution, now: Timestamp
     Ok(None)
 }
 
-/// Returns the [`obstacle`] of a running task, also of one in a nested workflow.
+/// Returns the [`obstacle`] of a running task. Tasks of nested workflows are searched too.
 async fn obstacle_below(ctx: &RequestContext, workflow: &Execution) -> Result<Option<String>> {
     let mut parents = vec![workflow.id];
     for _ in 0..MAX_NESTING {

@@ -27,7 +27,7 @@ const MAX_LINES: usize = 100;
 #[derive(Debug, Default)]
 pub struct Summary {
     pub errors: Vec<String>,
-    /// Followed by the hints.
+    /// The warnings, followed by the hints.
     pub warnings: Vec<String>,
 }
 

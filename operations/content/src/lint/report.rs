@@ -101,7 +101,7 @@ pub struct Report {
     pub pack: String,
     /// Errors and warnings, sorted by file and position.
     pub findings: Vec<Finding>,
-    /// Sorted likewise. They have their own list, because scripts take each of the `findings` for a problem.
+    /// Sorted like `findings`. Hints have their own list, because scripts treat every entry of `findings` as a problem.
     pub hints: Vec<Finding>,
     /// Dependencies that weren't available, so that references to them weren't checked.
     pub unchecked_packs: Vec<String>,

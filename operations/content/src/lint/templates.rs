@@ -61,8 +61,8 @@ impl Scope<'_> {
     }
 }
 
-/// Checks a parameter whose value is a mapping or list. Its JSON is one template, so a tag that JSON's escapes make invalid
-/// leaves all of it unrendered.
+/// Checks a parameter whose value is a mapping or list. The JSON of the value is rendered as one template. If JSON's
+/// escapes make one tag invalid, the whole value stays unrendered.
 pub fn check_container(name: &str, value: &Value, place: &Place, findings: &mut Findings) {
     let is_invalid = |text: &str| matches!(expr::template_names(text), Err(RenderError::Syntax(_)));
     if value.is_string() || !expr::params::has_template(value) || !is_invalid(&dumps(value)) {

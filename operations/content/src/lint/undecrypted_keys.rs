@@ -21,7 +21,7 @@ struct KeyUse {
 }
 
 impl KeyUse {
-    /// Gives advice on a key of which it isn't known whether it is encrypted.
+    /// Gives advice on a key that may or may not be encrypted.
     fn advise(self, findings: &mut Findings) {
         if self.is_credential {
             let message = format!(

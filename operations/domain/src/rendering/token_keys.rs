@@ -2,7 +2,8 @@
 
 use expr::{Context, DecryptError, KeyLookup, KeyRequest, KeySource};
 
-/// Refuses the keys of another source. Missing keys stay absent, because templates refer to optional ones.
+/// Wraps a source, and refuses the keys that exist in it. A missing key is still reported as missing, because templates
+/// may refer to optional keys.
 #[derive(Debug)]
 struct RefusedKeys<'a>(&'a dyn KeySource);
 

@@ -66,8 +66,9 @@ async fn audience(services: &Services) -> Result<Vec<Route>> {
     Ok(recipients(routes, &packs, |pack| teams.of_pack(pack).is_some()))
 }
 
-/// Keeps the routes with the event `node`. Without any, the people who hear of all failures are told. A route for only some
-/// packs or actions may lead to outsiders.
+/// Returns the routes that get the warnings of nodes: those with the event `node`. If there are none, returns the
+/// routes that tell people of all failures. A route for only some packs or actions isn't used then, because it may lead
+/// to outsiders.
 pub fn recipients(mut routes: Vec<Route>, packs: &[Pack], has_team: impl Fn(&str) -> bool) -> Vec<Route> {
     routes.retain(|route| route.enabled && !has_team(&route.pack));
     if routes.iter().any(|route| route.reports(RouteEvent::Node)) {

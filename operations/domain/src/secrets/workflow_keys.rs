@@ -25,7 +25,7 @@ pub(crate) async fn keep(services: &Services, fence: Option<&Fence>) -> Result<u
         if stored.as_ref().is_some_and(|stored| crypto.is_current(&stored.encrypted)) {
             continue;
         }
-        // It counts even if it fails, so that a rotation doesn't drop a key that isn't stored.
+        // A failed write counts as a change too, so that a rotation doesn't drop a key that isn't stored yet.
         changed += 1;
         let Ok(encrypted) = crypto.encrypt(&key.to_text()) else { continue };
         let mut batch = fence.cloned().map_or_else(Batch::new, Batch::with_fence);

@@ -1,4 +1,4 @@
-//! The part of hosts' locks in each commit that completes an execution.
+//! Handles the locks of hosts in each commit that completes an execution.
 
 use model::{Execution, UnconfirmedWork};
 
@@ -8,8 +8,8 @@ use crate::executions::StoredExecution;
 use crate::executions::wait::permits::{kept_locks, unconfirmed};
 
 impl Services {
-    /// Leaves a completing execution only the permits that outlast it. Returns the record to store with it, if a command
-    /// may still run on a locked host.
+    /// Removes the permits of a completing execution, except those that outlast it. If a command may still run on a
+    /// locked host, returns the record to store with the execution.
     pub(crate) async fn keep_locks(&self, execution: &mut Execution) -> Result<Option<UnconfirmedWork>> {
         let mut work = None;
         if execution.remote_work.is_some() {

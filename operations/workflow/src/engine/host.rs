@@ -170,7 +170,7 @@ impl<'a> StepKeys<'a> {
         self.config.as_ref()?.as_ref().ok()?.snapshot
     }
 
-    /// Returns `true` if the step has got secrets in plaintext: settings, decrypted keys or callback URLs.
+    /// Returns `true` if the step has received secrets in plaintext: settings, decrypted keys or callback URLs.
     pub fn has_secrets(&self) -> bool {
         self.has_decrypted.load(Ordering::Relaxed)
             || !self.callback_urls.is_empty()

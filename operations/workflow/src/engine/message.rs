@@ -161,8 +161,9 @@ pub fn status_after(
     message(execution, attempt, &format!("status:{status}"), &content, at)
 }
 
-/// Returns one message that has the effect of an execution's notes and then of its status, so that all take one commit. Returns
-/// them as they are if that would be too large. Engines before release 0.6.0 would overlook the notes.
+/// Combines an execution's notes and its status into one message, so that they take one commit. The notes take effect
+/// first. Returns the messages separately if the combination would be too large. Engines before release 0.6.0 ignore
+/// the notes in a combined message.
 pub fn with_notes(mut notes: Vec<Message>, status: Message) -> Vec<Message> {
     let bodies = Vec::from_iter(notes.iter().map(|note| note.body.as_str())).join(",");
     let body = status.body.strip_prefix('{').map(|fields| format!("{NOTES_START}{bodies}],{fields}"));

@@ -209,7 +209,8 @@ impl<'a> Loader<'a> {
         self.size.load(Ordering::Relaxed)
     }
 
-    /// Counts a body that is about to be parsed. Fails if it is still encrypted, and while the node has no memory for it.
+    /// Counts a body that is about to be parsed. Fails if the body is still encrypted, or if the node has no memory for
+    /// it.
     fn count(&self, body: &[u8]) -> Result<()> {
         if is_encrypted(body) {
             return Err(self.corrupt("it is encrypted with a key that this installation doesn't have"));

@@ -200,7 +200,8 @@ impl Instance {
     }
 }
 
-/// Returns the origins of the parameters that replace the `given` ones of a standard action. Some are composed of several.
+/// Returns the origins of the parameters that replace the `given` ones of a standard action. A new parameter may be
+/// composed of several given ones.
 fn rearranged(origins: &Origins, given: &Value, input: &Object) -> Origins {
     let all = origins.clone().into_mapping();
     let mut rearranged = Origins::default();

@@ -12,7 +12,7 @@ use super::{Body, Step, Steps};
 
 impl Steps {
     /// For an approval in the main list, returns the constant groups of the later loops that must succeed. The approval
-    /// fixes their members, so it is in vain if one has none.
+    /// fixes the members of these groups, so asking for it is pointless if one of them is empty.
     pub(super) fn groups_after_approval(&self, approval: &Step) -> BTreeSet<String> {
         if !matches!(&approval.body, Body::Action { reference, .. } if reference == APPROVAL_ACTION) {
             return BTreeSet::new();
@@ -41,7 +41,8 @@ impl Steps {
 }
 
 impl Step {
-    /// Returns `true` if it reads the item of the loop around it. Its own loop hides that from its inputs.
+    /// Returns `true` if the step reads the item of the enclosing loop. If the step has a loop of its own, its inputs
+    /// see that loop's item instead.
     pub fn reads_outer_item(&self) -> bool {
         self.controls().any(|(_, value)| reads_item(value)) || self.for_each.is_none() && self.reads_own_item()
     }

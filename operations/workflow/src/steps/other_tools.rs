@@ -3,7 +3,7 @@
 use model::Object;
 use serde_json::Value;
 
-/// The mapping in which a key is.
+/// The kind of mapping that contains a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Level {
     File,

@@ -43,8 +43,9 @@ impl Vacuum {
         self.may_be_free = true;
     }
 
-    /// Releases space until that is done or a request arrives, which is returned. Called between two transactions. After a
-    /// failure, it waits for its next attempt only if `can_wait` is set, and otherwise leaves that to a later call.
+    /// Releases space until none is left or a request arrives. Returns that request. Called between two transactions.
+    /// After a failure, it waits for the next attempt only if `can_wait` is set. Otherwise, a later call makes that
+    /// attempt.
     pub fn run_while_idle<T>(
         &mut self,
         connection: &Connection,

@@ -32,7 +32,7 @@ pub trait Cipher: Send + Sync + Debug {
     /// Returns `None` if no known key fits.
     fn decrypt(&self, ciphertext: &[u8]) -> Option<Vec<u8>>;
 
-    /// Makes the keys known that were used earlier.
+    /// Loads the keys that were used earlier, so that [`Self::decrypt`] can try them.
     async fn load_former_keys(&self) -> Result<()>;
 }
 

@@ -1,8 +1,8 @@
 //! Connection pool that gives each call or transaction one connection.
 //!
 //! A connection returns to the pool only after it has completed its work. If a call fails or its future is dropped, the
-//! connection is closed, by which the database rolls its transaction back. sqlx's own pool isn't used because it sends
-//! a ping for each returned connection.
+//! connection is closed, which makes the database roll back its transaction. sqlx's own pool isn't used because it
+//! sends a ping for each returned connection.
 //!
 //! Logging in costs both sides far more than a call. A busy server must therefore not lose its connections: calls would
 //! spend their time on logins, time out, and keep it busy.

@@ -31,7 +31,7 @@ while report_any_end; [ "$s_boot" = "$s_former_boot" ] && is_supervised "$s_dir"
     tick || exit
     pause
 done
-# The supervisor may have recorded the end just before its own.
+# The supervisor may have recorded the script's end just before it exited.
 report_any_end
 [ "$s_boot" = "$s_former_boot" ] || report rebooted
 [ -e "$s_dir/supervisor" ] || report missing

@@ -33,7 +33,7 @@ pub enum Opening {
     Answered(Box<ScriptChannel>, Message),
     /// The host has greeted, but the program has ended without a message.
     Failed,
-    /// The host has greeted before, or hasn't been sent anything.
+    /// The connection was lost. Either the host has greeted earlier, or nothing was sent to it.
     Lost,
     Ungreeted(Box<UngreetedCommand>),
 }
@@ -52,7 +52,7 @@ impl ScriptChannel {
             channel.exec(true, Program::reader().text).await?;
             channel.data_bytes(program.input.clone()).await
         };
-        // If the connection is lost meanwhile, reading tells.
+        // If the connection is lost meanwhile, the reads below notice that.
         let _ = timeout(READY_TIMEOUT, send).await;
         let mut streams = [(); 2].map(|()| (GreetingFilter::new(proof), Parser::new(&program.mark), VecDeque::new()));
         let mut early = VecDeque::new();
@@ -97,7 +97,7 @@ impl ScriptChannel {
         }
     }
 
-    /// Lets the program continue. If the connection is lost, reading tells.
+    /// Lets the program continue. If the connection is lost, the next read notices that.
     pub async fn go(&self) {
         self.say(if self.uses_stderr { "go stderr\n" } else { "go stdout\n" }).await;
     }

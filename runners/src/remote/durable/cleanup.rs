@@ -1,4 +1,5 @@
-//! Removal of an attempt's files from its hosts. It follows the stored result, because a node that takes over needs them.
+//! Removes an attempt's files from its hosts. This happens only after the result is stored, because a node that takes
+//! over needs the files.
 
 use std::time::Duration;
 

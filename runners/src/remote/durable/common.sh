@@ -54,7 +54,7 @@ find_ends() {
     is_own "$s_ends" || s_ends=$s_dir
 }
 
-# Sends what the files have gained. Their descriptors remember the offsets.
+# Sends the output that was added to the files since the last call. Their descriptors keep the offsets.
 copy() {
     say stdout && cat <&3 && say stderr && cat <&4
 }

@@ -21,7 +21,7 @@ use crate::runner::AttemptError;
 
 const FORCED_COMMAND: &str = "The host runs a forced command.";
 
-/// A host's script is left to another node. The sentence says why, unless this node is stopping.
+/// A host's script is left to another node. The sentence says why. It is `None` if this node is stopping.
 pub struct Left(pub Option<String>);
 
 pub struct DurableHosts<'a> {
@@ -59,7 +59,8 @@ impl DurableHosts<'_> {
         }
     }
 
-    /// Serves a host in a way that ends with the node. `ungreeted` is what the host has made of the first line.
+    /// Runs a host's command in the plain way, so that it ends with the node. `ungreeted` is the first line, if the
+    /// host has answered it without a greeting.
     async fn fall_back(
         &self,
         connection: Connection,

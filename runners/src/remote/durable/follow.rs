@@ -161,8 +161,8 @@ impl DurableHost<'_> {
     }
 }
 
-/// Tells the host that the script is being stopped. Returns `true` if the host or a node has begun that before, so that
-/// its processes are in their grace period.
+/// Tells the host that the script is being stopped. Returns `true` if the host or a node had already begun to stop it.
+/// The script's processes are then in their grace period.
 async fn is_stopped_by_another(session: HostSession<'_>, script: &StartedScript) -> bool {
     let claim = format!("cd {}/{} && ! mkdir stopping && [ -d stopping ]", script.parent, script.name);
     let answer = timeout(EXIT_TIMEOUT, step::run(session.connection, &claim)).await;

@@ -21,19 +21,19 @@ use crate::remote::sweep::Sweep;
 
 const MIN_BACKOFF: Duration = Duration::from_millis(100);
 const MAX_BACKOFF: Duration = Duration::from_secs(4);
-/// Number of logins that may be cut off before the start of a script, until the host counts as unreachable.
+/// Number of cut-off logins that are tolerated before a script starts. After one more, the host counts as unreachable.
 const MAX_DROPPED_LOGINS: u32 = 2;
-/// Size that the host keeps of a stream beyond the node's limits.
+/// Number of bytes of a stream that the host keeps beyond the node's limits.
 const OUTPUT_MARGIN: u64 = 64 << 10;
 
 /// The end of this node's work on a host.
 pub enum Ending {
     Ended(Box<HostOutcome>),
-    /// The script is left to another node. The sentence says why, unless this node is stopping.
+    /// The script is left to another node. The sentence says why. It is `None` if this node is stopping.
     Left(Option<String>),
     /// The host can't keep the script's state, for the reason in this sentence. Nothing has started.
     NotDurable(Connection, &'static str),
-    /// The host has answered the first line with something else than a greeting.
+    /// The host has answered the first line with something other than a greeting.
     Ungreeted(Connection, Box<UngreetedCommand>),
 }
 
@@ -134,7 +134,7 @@ impl<'a> DurableHost<'a> {
                         return self.ended(CommandEnd::Unreachable(unreachable(self.host, &error.to_string())), false);
                     }
                     if error.is_refusal() {
-                        // More frequent logins that fail would make OpenSSH ban the node.
+                        // If failed logins were more frequent, OpenSSH would ban the node.
                         sleep(MIN_LOGIN_INTERVAL).await;
                     }
                     error.to_string()
@@ -197,7 +197,7 @@ impl<'a> DurableHost<'a> {
 
     fn conclude(&self, connection: Connection, Settled { outcome, channel }: Settled, cleanup: &Cleanup) -> Ending {
         let is_reusable = matches!(outcome.end, CommandEnd::Exited(_)) && outcome.files.error.is_none();
-        // The shell that waits for the last word may end while the next task opens its channel.
+        // The shell that waits for the result to be stored may end while the next task opens its channel.
         let is_free = is_reusable && channel.is_some() && connection.keeps_idle_channels();
         let connection = if is_free { self.sweep.client.keep(connection) } else { Some(connection) };
         if !outcome.may_still_run && self.sweep.proof.is_given() {

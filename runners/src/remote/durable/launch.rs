@@ -65,7 +65,7 @@ impl<'a> DurableHost<'a> {
                     };
                     return self.start(session, channel, script).await;
                 }
-                // An upload of its own also tries the other directories.
+                // The files are then sent by a separate upload, which also tries the other directories.
                 Opening::Answered(channel, Message::NoFiles) if files.take().is_some() => channel.close().await,
                 Opening::Answered(channel, _) => {
                     channel.close().await;
@@ -108,8 +108,9 @@ impl<'a> DurableHost<'a> {
         tokio::join!(send, self.runner.record_proof(session.host, session.sweep.proof, &ended)).0
     }
 
-    /// Returns `true` if a line may follow one whose connection was lost before the greeting. That would repeat a forced
-    /// command. So only steps, which never work on such a host, get a second line.
+    /// Returns `true` if a line may be sent again after its connection was lost before the greeting. On a host with a
+    /// forced command, that would run the command twice. Only steps get a second try, because they never work on such a
+    /// host anyway.
     fn may_send_again(&mut self, session: HostSession<'_>) -> bool {
         self.runner.task.is_step() && session.connection.is_closed() && !std::mem::replace(&mut self.has_resent, true)
     }

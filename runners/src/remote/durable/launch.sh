@@ -99,9 +99,9 @@ follow() {
     done
 }
 
-# Interrupts the wait for the output, because a daemon may hold it open. That is once it has been silent for about a second,
-# and at the latest after a minute, or after half of the time that is left. Processes that a node is stopping may print
-# during their whole grace period.
+# Interrupts the wait for the output, because a daemon may hold it open. The wait ends once the output has been silent
+# for about a second. It lasts at most a minute, and at most half of the remaining time. While a node is stopping the
+# processes, they may print during their whole grace period.
 limit_wait() {
     exec >/dev/null
     read_clock

@@ -109,7 +109,8 @@ impl Stream<'_> {
         log.push(self.kind, data);
     }
 
-    /// Adds what the host's file lacks, because it has reached its limit or the disk was full.
+    /// Completes the stream with its last bytes. The host's file lacks them if it reached its limit, or if the disk was
+    /// full.
     fn finish(mut self, limit: u64, log: &mut HostLog<'_>) -> String {
         let end = std::mem::take(&mut self.end);
         let last = self.last.make_contiguous();

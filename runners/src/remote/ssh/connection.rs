@@ -25,8 +25,8 @@ pub struct Connection {
     pub(super) reuse: Reuse,
     /// The channel that proved the connection alive. The next command uses it, so the proof costs no round trip.
     unused: Mutex<Option<Channel<Msg>>>,
-    /// A channel that was opened while a durable script ran. The host may have closed it since, so only the launch of
-    /// another such script uses it, which can be repeated.
+    /// A channel that was opened while a durable script ran. The host may have closed it since. Only the launch of
+    /// another durable script uses it, because a launch can be repeated.
     spare: Mutex<Option<Channel<Msg>>>,
 }
 
@@ -48,7 +48,8 @@ impl Connection {
         self.link.handle.is_closed()
     }
 
-    /// Returns `true` if a channel can wait for its command while another command ends. Dropbear closes it then.
+    /// Returns `true` if an idle channel stays open when a command on another channel ends. Dropbear closes the idle
+    /// one.
     pub const fn keeps_idle_channels(&self) -> bool {
         self.link.is_openssh
     }

@@ -13,9 +13,10 @@ use super::error::ConnectError;
 use super::route::{Route, Via};
 
 const PENALTY: Duration = Duration::from_secs(5);
-/// With the next penalty, it still leaves room for a failed login of other work.
+/// The highest debt at which a test may log in. If that login fails, one failed login of other work still causes no
+/// ban.
 const MAX_DEBT: Duration = Duration::from_secs(5);
-/// A login that succeeds makes room before its penalty would have expired.
+/// Waiting tests poll, because a successful login frees its reservation before the penalty would have expired.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// An SSH server. Those behind different jump hosts can have the same address.

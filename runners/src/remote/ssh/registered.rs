@@ -100,8 +100,9 @@ impl RegisteredHosts {
 }
 
 impl RegisteredHost {
-    /// Returns `true` if the key isn't trusted, but the host may have the trusted one beside it. A fingerprint doesn't tell
-    /// its key's type, so the node couldn't ask for that. And a certificate is presented before any plain key.
+    /// Returns `true` if the key isn't trusted, but the host may also have the trusted one. There are two such cases. A
+    /// fingerprint alone doesn't tell its key's type, so the node may have asked for the wrong type. A host also
+    /// presents a certificate before any plain key.
     pub fn may_have_other_key(&self, key: &HostKey, is_certificate: bool) -> bool {
         let trusted = &self.host.host_keys;
         let may_differ = |own: &HostKey| own.algorithm.is_none() || (is_certificate && own.algorithm != key.algorithm);

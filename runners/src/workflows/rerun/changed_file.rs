@@ -194,8 +194,9 @@ fn nested_list(task: &Task) -> Option<&str> {
     }
 }
 
-/// Returns a task without its place, its nested steps, and what a re-run picks up. What the translation derives from the rest is
-/// left out too, because it depends on the release.
+/// Returns the part of a task that must not change for a re-run. That excludes its position, its nested steps, and the
+/// fields that a re-run takes from the current file. It also excludes the fields that the translation derives, because
+/// they depend on the release.
 fn fixed_part(task: &Task) -> Task {
     let mut task = Task { next: Vec::new(), ..task.clone() };
     if let Some(with) = &mut task.with {

@@ -149,7 +149,8 @@ impl Workflows {
             let named = runs.map(|(holder, run)| (holder.above.clone() + &TaskPath::spell(own.task, run.item), run));
             let all = Vec::from_iter(named);
             let failed = Vec::from_iter(all.iter().filter(|(_, run)| run.has_failed || all.len() == 1));
-            // Routes share the numbers of their items. An inherited value was written for an earlier failure.
+            // Routes share the numbers of their items, so a path may name several runs. An inherited value is refused
+            // too, because it was written for an earlier failure.
             return match failed[..] {
                 [(only, _)] if is_given && all.iter().filter(|(other, _)| other == only).count() == 1 => {
                     Ok(vec![only.clone()])

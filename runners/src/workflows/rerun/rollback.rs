@@ -1,8 +1,8 @@
 //! Finds the rollbacks that may have undone successes on which a re-run would rely.
 //!
-//! Nothing says what an `on_failure` has undone, so it counts as having undone every step that may have changed something.
-//! The exception is a rollback that only loops over the `succeeded` items of steps: it leaves alone the earlier steps without
-//! items that ran on none of its hosts, such as a migration.
+//! There is no record of what an `on_failure` has undone. It therefore counts as having undone every step that may have
+//! changed something. The exception is a rollback that only loops over the `succeeded` items of steps. Such a rollback
+//! doesn't undo an earlier step that has no items and ran on none of the rollback's hosts, such as a migration.
 
 use std::collections::BTreeSet;
 
@@ -71,8 +71,8 @@ impl Workflows {
         )))
     }
 
-    /// Returns the rollback of the workflow, or else those of the child workflows that the re-run continues. A rollback is
-    /// left out if the re-run repeats everything that it may have undone.
+    /// Returns the workflow's own rollback. If it has none, returns the rollbacks of the child workflows that the
+    /// re-run continues. A rollback is left out if the re-run repeats everything that the rollback may have undone.
     pub(in crate::workflows) fn rollbacks<'a>(
         &'a self,
         rerun: &'a Rerun,

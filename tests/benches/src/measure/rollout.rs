@@ -64,7 +64,7 @@ pub async fn run(bench: &Bench) -> Result<()> {
     Ok(())
 }
 
-/// Each size has a node of its own, and rolls out until it has run as many items.
+/// Measures one fleet size on a node of its own. Rollouts repeat until `MANY` items have run, whatever the size is.
 async fn measure(bench: &Bench, hosts: usize) -> Result<ItemCost> {
     let data = tempfile::tempdir_in(bench.data.path())?;
     let bench = Bench { bin_dir: bench.bin_dir.clone(), data, limits: bench.limits };

@@ -49,7 +49,8 @@ pub fn on_start(world: &World, work: &Work) -> Result<()> {
             Effect::OnePerHost => {
                 active(&|other| other.stored.action == work.stored.action && other.host() == work.host()) <= 1
             }
-            // All runs share one host, so only the workflows above a locked one may hold it too.
+            // All runs share one host. While a locked execution runs, only the workflows above it may hold that host
+            // too.
             Effect::LocksHosts => {
                 let is_above = |other: &Work| world.downwards(other).any(|below| below.id == work.id);
                 let is_locking = |other: &Work| world.effects_on(other).any(|effect| effect == Effect::LocksHosts);

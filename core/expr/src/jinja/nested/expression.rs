@@ -23,7 +23,8 @@ pub(super) struct InString<'a> {
     pub text: &'a str,
     pub quote: char,
     pub is_in_list: bool,
-    /// Set between quotes that are part of the string, as in `Hosts "{{ … }}" failed`. A separator there is text too.
+    /// Set if the expression is between quotes that are part of the string, as in `Hosts "{{ … }}" failed`. A separator
+    /// between such quotes is plain text too.
     pub is_quoted: bool,
     pub escaped_names: &'a HashSet<&'a str>,
     pub separated_names: &'a HashMap<&'a str, Binding>,

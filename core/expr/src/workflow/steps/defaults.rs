@@ -41,8 +41,8 @@ pub(super) enum Source<'t> {
     },
 }
 
-/// Returns the sources of an expression, in the order of their evaluation. Conditions, comparisons, literals and further
-/// arguments have none, because they can deal with a missing value themselves.
+/// Returns the sources of an expression, in the order of their evaluation. Conditions, comparisons, literals and the
+/// further arguments of filters add no sources, because they can handle a missing value themselves.
 pub(super) fn sources<'t>(expr: &Expr<'t>) -> Vec<Source<'t>> {
     let member = |of: &Expr<'t>, name: Option<&str>| {
         let field = OUTPUT_FIELDS.into_iter().find(|field| Some(*field) == name);
@@ -126,7 +126,7 @@ struct Rewriter<'a, 't> {
 }
 
 impl Rewriter<'_, '_> {
-    /// `unset` applies to the argument, if the expression is a `default`: another one may follow it.
+    /// If the expression is a `default`, `unset` applies to its fallback value, because another `default` may follow.
     fn visit(&mut self, expr: &Expr<'_>, unset: Unset) {
         let mut operands = operands(expr).into_iter();
         match expr {

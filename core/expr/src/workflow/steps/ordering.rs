@@ -28,7 +28,8 @@ pub(super) fn register(env: &mut Environment<'_>) {
 }
 
 /// Sends the operands of `<`, `<=`, `>` and `>=` through the checks, because MiniJinja has no hook for operators. Each
-/// operand is still evaluated once, and a chain still ends at its first false link. Returns `None` if there are none.
+/// operand is still evaluated once. A chained comparison still stops at its first false link. Returns `None` if the
+/// template has none of these operators.
 pub(super) fn rewrite(text: &str) -> Option<String> {
     let tokens: Vec<Token<'_>> = tokens(text, false).collect();
     let (comparisons, _) = find_inspections(&tokens);

@@ -45,7 +45,8 @@ pub struct ScriptPackages {
 }
 
 impl ScriptPackages {
-    /// Returns the reason why they must not be installed. The node's index may have a stranger's package of the same name.
+    /// Returns the reason why the packages must not be installed. If the script names another source for a package, the
+    /// node's index may have a stranger's package of the same name.
     pub fn obstacle(&self) -> Option<String> {
         let setting = self.source_setting.as_ref()?;
         Some(format!(

@@ -198,7 +198,7 @@ pub(crate) async fn make(
     if !anew && is_complete(&name).await {
         return Ok(hash);
     }
-    // Otherwise, the executions that wait for a silent index would try it one after another.
+    // Without this check, executions that queue behind an unresponsive index would each try it in turn.
     if has_to_wait && wanted.subject.index_deadline().is_some_and(|deadline| deadline < Instant::now()) {
         return Err(InstallError::refused(
             "Can't install the script's packages: another installation has used up the time.",

@@ -1,4 +1,4 @@
-//! Values without quotes that YAML reads as something else than their author has probably meant.
+//! Unquoted values that YAML probably reads differently than their author intended.
 
 use std::sync::LazyLock;
 

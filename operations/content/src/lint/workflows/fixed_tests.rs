@@ -1,5 +1,5 @@
-//! Tests in the templates of steps that look for a text which their value doesn't have. A step is then skipped, or runs
-//! despite its `if`, and the workflow succeeds.
+//! Finds tests in the templates of steps that look for a text that the value never has. Such a test skips a step, or
+//! runs it despite its `if`, and the workflow still succeeds.
 
 use std::net::IpAddr;
 
@@ -48,7 +48,7 @@ fn status(test: &TextTest<'_>, is_also_tested_for: &dyn Fn(&str) -> bool) -> Opt
     if step.contains('.') || test.relation != Relation::Equals || STATUSES.contains(&test.text) {
         return None;
     }
-    // Beside a real status, as in `in ['failed', 'timeout']`, the other one is only needless.
+    // If the test also names a real status, as in `in ['failed', 'timeout']`, the unknown one is merely redundant.
     let severity = if STATUSES.into_iter().any(is_also_tested_for) { Severity::Hint } else { Severity::Warning };
     let message = format!(
         "The status of a step is never '{}'. Write 'succeeded', 'failed', 'skipped' or 'not_started'.",

@@ -14,7 +14,7 @@ use crate::lint::report::Code;
 
 /// The directory in which scripts start.
 const START: &str = "/tmp";
-/// Whatever a step names below these, some step has probably created.
+/// A path below these directories was probably created by a step.
 const SCRATCH_DIRECTORIES: [&str; 3] = [START, "/var/tmp", "/dev/shm"];
 const OUTPUT_OPTIONS: [&str; 4] = ["-o", "-out", "--out", "--output"];
 /// Bounds the work for each word of a script.

@@ -32,7 +32,8 @@ impl<'a> ChosenText<'a> {
         Self { text, parts: parts.collect() }
     }
 
-    /// Leaves out the parts of these forms that have no text of an author around them.
+    /// Drops each part that makes up the whole text, if `is_left_out` accepts its form. Surrounding whitespace is
+    /// ignored.
     pub fn leave_out_whole(&mut self, is_left_out: impl Fn(Form) -> bool) {
         let is_whole = |range: &Range<usize>| self.text[range.clone()].trim() == self.text.trim();
         self.parts.retain(|part| !(is_left_out(part.form) && is_whole(&part.range)));

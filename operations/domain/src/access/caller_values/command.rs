@@ -29,7 +29,7 @@ fn is_code(command: &str, part: &ChosenPart, readings: &[Reading]) -> bool {
         return true;
     }
     inside.any(|(sign, reading)| {
-        // A pair of quotes would end the author's, and split the value into several arguments.
+        // A caller's pair of quotes would close the author's quotes, and split the value into several arguments.
         let splits = may_quote && first.context != Context::Bare && reading.ends_word && part.signs.contains(sign);
         // A line of letters can end a here-document.
         let is_callers = part.signs.contains(sign) || sign.is_alphanumeric();

@@ -78,7 +78,7 @@ pub fn misuse(control: Control, value: &Value, marks: &Marks) -> Option<Misuse> 
 
 fn misuse_of_text(control: Control, mut chosen: ChosenText<'_>) -> Option<Misuse> {
     let text = chosen.text;
-    // The purpose of such an action is to run what its caller names, and sharing it says so.
+    // If the caller supplies the whole value, the action exists to run what its caller names. Sharing it permits that.
     match control {
         Control::Command(_) => chosen.leave_out_whole(|form| matches!(form, Form::Set | Form::Passed)),
         Control::AnsiblePath => chosen.leave_out_whole(|form| matches!(form, Form::Set | Form::Permitted(_))),

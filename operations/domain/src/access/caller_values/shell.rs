@@ -133,7 +133,8 @@ impl<'a> Scanner<'a> {
         precedes_command && !command[at..].trim_start_matches([' ', '\t']).starts_with([';', '\n'])
     }
 
-    /// Returns `true` for a sign in single quotes that these don't protect: in backticks, in arithmetic and in `$'…'`.
+    /// Returns `true` for a sign that is active despite the single quotes around it. That happens in backticks, in
+    /// arithmetic and in `$'…'`.
     fn is_unprotected(&self, sign: char, rest: &str) -> bool {
         let is_subscript = self.is_in_condition && self.has_subscript;
         self.context == Context::SingleQuotes

@@ -68,7 +68,8 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
                 _ => {}
             }
         }
-        // A team's work needs only the team's rights to hosts. Other actions than workflows check their writers directly.
+        // A team's work needs only the team's rights to hosts. Actions other than workflows check their writers
+        // directly.
         if plan.is_workflow() && request.context.acting_team().is_none() && !rights.is_admin(principal).await? {
             marking::mark(plan, request, &Chooser::Limited(writer.clone()));
         }

@@ -75,8 +75,8 @@ async fn find(
     Ok(Drift { consent: *consent, code, settings: comparison.changes, new_settings: changed, accepted })
 }
 
-/// Returns the edits of these packs' local files since some approvals were given, and the changes of their settings since
-/// these were last renewed.
+/// Returns sentences that describe changes to these packs. Local files are compared with their state when the `given`
+/// approvals were first granted. Settings are compared with their state at the latest renewal.
 pub(super) async fn in_packs(
     services: &Services,
     execution: &Execution,

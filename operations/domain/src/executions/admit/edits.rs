@@ -36,8 +36,9 @@ pub(super) fn require_same_deciders(task: &str, runner_type: &str, changed: &BTr
     }
 }
 
-/// Completes the edits of a re-run from these tasks, and returns the user who wrote the result. Afterwards, the input for a
-/// task has only values that are the same for all its items, and the input for an item has everything that it gets.
+/// Completes the edits of a re-run from these tasks, and returns the user who wrote the resulting input. Afterwards,
+/// the input for a task has only the values that all its items share. The input for an item has all values that the
+/// item gets, including the shared ones.
 pub(super) async fn complete<'a>(
     services: &Services,
     original: &'a Execution,

@@ -14,7 +14,8 @@ use crate::executions::record::ancestors::generations;
 use crate::executions::show::host_results::HostResults;
 use crate::{DomainError, Result, Services, hosts};
 
-/// Gives a task that runs again on its failed hosts the groups that it had, because such a host may have left its group.
+/// Gives a task that runs again on its failed hosts the groups of its earlier execution. A failed host may have left
+/// its group since.
 pub(super) async fn keep_groups(services: &Services, request: &mut ExecutionRequest) -> Result<()> {
     let link = request.context.server.rerun.get().filter(|link| link.failed_only.get() == Some(&true));
     let Some(earlier) = link.and_then(|link| link.original.get().copied()).filter(|_| request.parent.is_some()) else {
@@ -25,8 +26,8 @@ pub(super) async fn keep_groups(services: &Services, request: &mut ExecutionRequ
     Ok(())
 }
 
-/// Fails if the selection of a new execution skips a failed host, and keeps it from skipping one while it waits. `earlier` has
-/// the results that the execution completes.
+/// Fails if the selection of a new execution skips a failed host. Also marks the failed hosts as required, so that none
+/// is skipped while the execution waits. `earlier` has the results that the execution completes.
 pub(super) fn admit(execution: &mut Execution, earlier: &HostResults, rerun: Option<&Continuation>) -> Result<()> {
     // A rollback must reach the hosts that it can.
     if execution.purpose == Some(Purpose::Cleanup) {
@@ -49,7 +50,8 @@ pub(super) fn require_none_skipped(selection: &HostSelection, failed: &BTreeSet<
     skipped.map_or(Ok(()), |(name, reason)| Err(left_out(name, reason)))
 }
 
-/// Returns the hosts that a restart has yet to redo. `restarts` is set if the new re-run is one; otherwise it may continue one.
+/// Returns the hosts that a restart has yet to redo. `restarts` is set if the new re-run is itself a restart.
+/// Otherwise, the re-run may continue an earlier restart.
 pub(super) async fn to_redo(
     services: &Services,
     original: &Execution,

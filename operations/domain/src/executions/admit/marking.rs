@@ -11,8 +11,8 @@ use crate::executions::record::marks::{self, FormerCallers, has_syntax};
 use crate::services::catalog::Plan;
 use crate::{Result, Services};
 
-/// Marks what a request has set. A value that a re-run keeps stays its first caller's, but whoever repeats it has chosen its
-/// hosts again.
+/// Marks the values that a request has set. A value that a re-run keeps remains attributed to its first caller. The
+/// hosts in such a value also count as chosen by the user who requests the re-run.
 pub(super) fn mark(plan: &Plan, request: &mut ExecutionRequest, by: &Chooser) {
     let own = || Marks::whole(by.clone(), Form::Set);
     for (name, value) in &request.parameters {
@@ -46,7 +46,8 @@ fn set_by_client(context: &ExecutionContext) -> Object {
     ExecutionContext { user, pack, rbac, permissions, server, ..context.clone() }.to_object()
 }
 
-/// Returns the marks of a task. `given` are those that its workflow has found; a release before 0.6.0 has found none.
+/// Returns the marks of a task. `given` has the marks that its workflow has computed. It is `None` if a release before
+/// 0.6.0 computed the parameters.
 pub(super) async fn of_task(
     services: &Services,
     workflow: &Execution,

@@ -203,8 +203,9 @@ async fn failed_part(services: &Services, original: &Execution, named: Vec<Strin
     Err(DomainError::Invalid(reason.to_owned()))
 }
 
-/// Makes a re-run begin where its workflow's rollback requires. Returns `None` if nothing was rolled back, or else the
-/// steps from which child workflows start again, if only these have rolled back.
+/// Makes a re-run begin where its workflow's rollback requires. Returns `None` if nothing was rolled back. If only
+/// child workflows have rolled back, returns the steps from which they start again. Otherwise changes `scope`, and
+/// returns an empty list.
 async fn restart(
     services: &Services,
     original: &Execution,

@@ -21,8 +21,9 @@ pub trait RerunPlanner: Send + Sync + std::fmt::Debug {
         Ok(Vec::new())
     }
 
-    /// Returns the edits of a re-run with each value that belongs to one item under the name of that item. Fails with
-    /// `DomainError::Invalid` if that item isn't certain. `given` has the edits that weren't inherited from an earlier re-run.
+    /// Returns the edits of a re-run. Each value that belongs to one item is moved under the name of that item. Fails
+    /// with `DomainError::Invalid` if the item is ambiguous. `given` has the edits that weren't inherited from an
+    /// earlier re-run.
     async fn assign_edits(&self, _workflow: &Execution, input: Object, _given: &Object) -> Result<Object> {
         Ok(input)
     }

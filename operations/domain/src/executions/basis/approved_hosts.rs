@@ -19,7 +19,8 @@ const NOT_RECORDED: &str = "none used";
 pub(crate) struct ApprovedHosts(Option<Arc<ResourceSnapshot>>);
 
 impl ApprovedHosts {
-    /// Returns the record for an approval of an execution: its own hosts, or all for a workflow whose tasks may name any.
+    /// Returns the record of the hosts that an approval of the execution covers. For an action, these are its selected
+    /// hosts. For a workflow whose tasks may name any host, these are all registered hosts.
     pub async fn record(services: &Services, guarded: &Execution) -> Result<Option<ResourceSnapshot>> {
         let mut covered = BTreeMap::new();
         if guarded.action_is_workflow && services.supports(Feature::HOSTS) {

@@ -13,7 +13,8 @@ use crate::{Result, Services};
 /// Maximum number of actions that are examined, with those of child workflows.
 const MAX_ACTIONS: usize = 100;
 
-/// Returns `false` if neither a workflow nor those above it, which its approvals also cover, can select a host.
+/// Returns `false` if neither the workflow nor any workflow above it can select a host. The workflows above count
+/// because its approvals cover them too.
 pub(super) async fn is_possible(services: &Services, workflow: &Execution) -> Result<bool> {
     let root = match ancestors(services, workflow.parent).await?.last() {
         Some(root) => large::read(services, root.id).await?,

@@ -1,7 +1,7 @@
 //! Records the hosts on which executions act. Their names are stored in clear, so secret ones are left out.
 //!
-//! Admission records those that the parameters name, which costs no write. An attempt adds those that only it knows. When
-//! a list of steps ends, it keeps those that its tasks have reached.
+//! Admission records the hosts that the parameters name, which costs no extra write. An attempt adds the hosts that
+//! weren't known before it ran. When a list of steps ends, its record keeps only the hosts that its tasks have reached.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -111,7 +111,7 @@ pub async fn record(services: &Services, claimed: &Execution, texts: &[String], 
     added.await.map(drop)
 }
 
-/// Removes from a workflow that is ending the hosts on which no task has started, at any depth.
+/// Narrows the recorded hosts of a workflow that is ending to those on which a task has started, at any depth.
 pub async fn keep_reached(services: &Services, workflow: Versioned<Execution>) -> Result<Versioned<Execution>> {
     let mut unreached =
         BTreeSet::from_iter(workflow.hosts.iter().flat_map(|hosts| hosts.names()).map(|name| host_key(name)));

@@ -92,7 +92,7 @@ pub fn remember(services: &Services, execution: &Versioned<Execution>, document_
     }
 }
 
-/// The groups that only its steps name are in a workflow's selection without their hosts.
+/// If only a workflow's steps name a group, the selection has its members in `groups`, but not in `hosts`.
 fn host_count(selection: &HostSelection) -> usize {
     let members = selection.groups.values().map(Vec::len).sum();
     (selection.hosts.len() + selection.skipped.len()).max(members)

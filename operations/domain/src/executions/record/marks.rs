@@ -26,7 +26,7 @@ pub async fn of_execution<'a>(services: &Services, execution: &'a Execution) -> 
             let form = match declared_control(&execution.action, &execution.runner_type, name) {
                 _ if input.given.contains(name) => Form::Set,
                 None | Some(Control::Value) => Form::Computed(former.signs),
-                // That release has checked it, and knew more about it than its record says.
+                // Release 0.5.0 has checked this parameter, with more information than its record has.
                 Some(_) => Form::Permitted(Signs::default()),
             };
             let callers = former.callers.iter().map(|caller| Marks::whole(Chooser::Restricted(caller.clone()), form));
@@ -116,8 +116,9 @@ impl FormerCallers {
         Marks::from_iter([self.replace_unrecorded(marks, form), self.replace_unrecorded(found, Form::Passed)])
     }
 
-    /// Returns the places at which a text has a caller's value in quotes, and the signs that can be a caller's elsewhere.
-    /// An author's command may well have the same signs, and release 0.5.0 has run it.
+    /// Returns marks for the places at which a text has a caller's value in quotes. Also returns the signs that may be
+    /// a caller's elsewhere in the text. Those count only if a caller's value has left a trace, because an author's
+    /// command that release 0.5.0 accepts may have the same signs.
     fn find_in(&self, text: &str) -> (Marks, Signs) {
         let mut marks = Marks::default();
         let mut rest = text.to_owned();
@@ -149,7 +150,8 @@ fn squeezed(text: &str) -> Vec<char> {
     text.chars().filter(|sign| *sign != ' ').flat_map(char::to_lowercase).collect()
 }
 
-/// Returns `true` if a [squeezed] text has one of a caller's signs together with one of its neighbors.
+/// Returns `true` if a [squeezed] text has a sign of the caller's value beside a character that adjoins it in that
+/// value.
 fn leaves_trace(given: &str, text: &[char]) -> bool {
     let given = squeezed(given);
     let pairs = BTreeSet::from_iter(given.windows(2).filter(|pair| !pair.iter().all(|sign| sign.is_alphanumeric())));

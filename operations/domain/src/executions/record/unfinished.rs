@@ -81,8 +81,8 @@ pub async fn needing_permits(services: &Services, executions: &[Id]) -> Result<H
     Ok(found)
 }
 
-/// Returns the executions that had started but not ended at a time or that hold hosts, and all workflows below them.
-/// Re-runs and renewed approvals depend on their children.
+/// Returns the executions whose tasks must be kept, and all workflows below them. These are the executions that had
+/// started but not ended at `before`, and those that hold hosts. Re-runs and renewed approvals depend on their tasks.
 pub async fn needing_tasks(services: &Services, before: Timestamp) -> Result<HashSet<Id>, StoreError> {
     let mut unvisited = Vec::new();
     for status in Status::ALL {

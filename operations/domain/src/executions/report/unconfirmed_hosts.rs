@@ -12,8 +12,8 @@ use crate::routes::audience::{Job, jobs_of_run};
 use crate::routes::messages::{facts, job_facts, time};
 use crate::{Result, Services, outbox};
 
-/// Reports the unconfirmed hosts of a completed execution. `has_failure_event` is set if an event reports it as a failed
-/// run; one that has succeeded or is retried has none. May be repeated.
+/// Reports the unconfirmed hosts of a completed execution. `has_failure_event` is set if an event reports the execution
+/// as a failed run. An execution that has succeeded or is retried has no such event. May be repeated.
 pub(crate) async fn report_unconfirmed_hosts(
     services: &Services,
     execution: &Execution,
@@ -41,8 +41,9 @@ pub(crate) async fn report_unconfirmed_hosts(
     Ok(())
 }
 
-/// Returns the jobs of the workflows above a task that can't report its hosts: they have ended before it, or their next
-/// task may wait for the lock that it has kept.
+/// Returns the jobs of those workflows above a task that can't report the task's hosts themselves. A workflow can't do
+/// so if it has ended before the task. Nor can it if the task has kept a lock, which the workflow's next task may wait
+/// for.
 async fn jobs_above(services: &Services, task: &Execution) -> Result<Vec<Job>> {
     let mut jobs = Vec::new();
     let mut next = task.parent;

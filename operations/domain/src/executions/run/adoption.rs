@@ -35,7 +35,8 @@ pub fn offer(execution: &mut Execution, now: Timestamp) -> bool {
     execution.awaits_adoption()
 }
 
-/// Gives up an attempt for another runner. `obstacle` says what has kept this one from continuing, unless it is stopping.
+/// Leaves an attempt to another runner. `obstacle` says why this runner can't continue. It is `None` if the runner is
+/// stopping.
 pub async fn leave(services: &Services, claimed: &Versioned<Execution>, obstacle: Option<&str>) -> Result<()> {
     let left = update_known(services, claimed, |execution, now| {
         require_attempt(execution, claimed)?;
@@ -46,15 +47,15 @@ pub async fn leave(services: &Services, claimed: &Versioned<Execution>, obstacle
         Ok(())
     });
     let left = left.await?;
-    // Recovery enqueues the others when they are due.
+    // An attempt with an obstacle is enqueued by recovery, once it is due.
     if obstacle.is_none() && left.awaits_adoption() {
         services.enqueue_execution(Queue::Run, left).await;
     }
     Ok(())
 }
 
-/// Takes back a cancellation by a workflow's timeout, if the scripts turn out to have ended by themselves. The timeout may
-/// have passed while no node was there to see their end, and must not make a success into a reason for a rollback.
+/// Withdraws a cancellation by a workflow's timeout, if the scripts turn out to have ended by themselves. The timeout
+/// may have passed while no node was following them. A success must not cause a rollback in that case.
 pub(super) fn withdraw_timeout(execution: &mut Execution, outcome: Status) {
     if execution.adoptable
         && execution.status == Status::Canceling
@@ -88,7 +89,7 @@ pub(super) async fn adopt(
         execution.claim = Some(claim.clone());
         execution.runner_info = Some(runner_info.clone());
         execution.check_at = None;
-        // The scripts may have ended in time, however long no runner was there to see it.
+        // The scripts may have ended in time, no matter how long the attempt had no runner.
         if let Some(work) = execution.remote_work.as_mut().filter(|work| work.obstacle.is_none()) {
             work.follow_until = work.follow_until.max(Some(now.saturating_add(STOP_TIMEOUT)));
         }

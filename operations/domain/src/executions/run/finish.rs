@@ -34,8 +34,9 @@ pub struct Outcome {
 /// Stores the outcome of the attempt that `claimed` holds: a large result as a blob, then result and status in one
 /// compare-and-set. Unsaved output has to be stored before.
 ///
-/// A `canceling` execution ends as `canceled` whatever the outcome is, unless only a timeout has canceled a durable script
-/// that had ended by then. The result of an older attempt or for a completed execution is rejected as `Superseded`.
+/// A `canceling` execution ends as `canceled`, whatever the outcome is. The exception is a durable script that had
+/// already ended when a timeout canceled it. The result of an older attempt or for a completed execution is rejected as
+/// `Superseded`.
 pub async fn finish(services: &Services, claimed: &Versioned<Execution>, outcome: Outcome) -> Result<StoredExecution> {
     finish_masking(services, claimed, outcome, &SecretTexts::default()).await
 }
@@ -82,7 +83,7 @@ pub async fn finish_with_output(
         // The result of a canceled action or action chain names the user who canceled it; other workflows keep theirs.
         let has_own_result =
             execution.action_is_workflow && execution.workflow_language() != Some(WorkflowLanguage::ActionChain);
-        // The attempt may have ended just before it heard of the cancellation, as at its own timeout.
+        // The attempt may have ended just before it heard of the cancellation, for example at its own timeout.
         let has_ended_first = has_output && !is_stopped && keeps_output(execution);
         if !canceled
             || has_note
@@ -131,8 +132,8 @@ async fn add_cancellation(
     Ok(true)
 }
 
-/// The cleanup of a workflow reads the output of a script, and of a task that has timed out. Other canceled actions on the
-/// node have only the note, as in StackStorm.
+/// Returns `true` for a step's script and for a task that has timed out, because a workflow's cleanup reads their
+/// output. Other canceled actions on the node keep only the note of the cancellation, as in StackStorm.
 fn keeps_output(canceled: &Execution) -> bool {
     let is_step = canceled.registered_action() != canceled.action;
     is_step || canceled.cancel_mode == CancelMode::Timeout

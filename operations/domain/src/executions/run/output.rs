@@ -47,8 +47,8 @@ pub async fn store_output(services: &Services, chunks: &[OutputChunk]) -> Result
     Ok(())
 }
 
-/// Like [`append_output`], but stores nothing and returns `false` if the log already goes beyond `position`. That moves
-/// only if the chunks are stored.
+/// Like [`append_output`], but stores nothing and returns `false` if the log already extends beyond `position`.
+/// `position` advances only if the chunks are stored.
 pub async fn append_output_at_end(
     services: &Services,
     execution: &Execution,
@@ -73,7 +73,7 @@ pub async fn append_output_at_end(
     Ok(true)
 }
 
-/// Returns the next few stored chunks, and moves `position` behind them.
+/// Returns the next few stored chunks, and advances `position` past them.
 pub async fn output_from(
     services: &Services,
     execution: Id,
@@ -93,7 +93,7 @@ fn line_ends(text: &str) -> u64 {
     text.matches('\n').count() as u64
 }
 
-/// Gives chunks their places from `position` on, and moves it behind them.
+/// Numbers the chunks, starting at `position`, and advances `position` past them.
 pub fn number(
     services: &Services,
     execution: &Execution,

@@ -51,7 +51,8 @@ pub fn lost_runner_error(node: &str) -> String {
     format!("The runner on node {node} was lost before the action ended.")
 }
 
-/// Keeps only the hosts that haven't confirmed the end of an action's attempt, and the details for later checks of them.
+/// Reduces an action's record to the hosts that haven't confirmed the end of the attempt. Keeps the details that later
+/// checks of these hosts need.
 pub(super) fn settle(execution: &mut Execution, unconfirmed: &BTreeSet<String>) {
     if !execution.action_is_workflow
         && let Some(work) = execution.remote_work.take().filter(|_| !unconfirmed.is_empty())

@@ -64,7 +64,8 @@ async fn check(services: &Services, execution: &Versioned<Execution>) -> Result<
     Err(DomainError::Superseded(format!("{} may not start now", execution.id)))
 }
 
-/// Returns the error of an adopted attempt that hadn't started anything, and may no longer do so. It can't wait again.
+/// Returns the error for an adopted attempt that hasn't started anything and is no longer allowed to. A reason to wait
+/// is an error too, because a claimed attempt can't go back to waiting.
 pub async fn refusal_of_late_start(services: &Services, execution: &Execution) -> Result<Option<String>> {
     let reason = match Box::pin(judge(services, execution)).await? {
         Some(Verdict::Start) => return Ok(None),

@@ -45,7 +45,8 @@ pub(super) async fn of_result(
     Ok(Some(members.collect::<Marks>().bounded(Some(result))))
 }
 
-/// A user who may not decide what the workflows do is restricted, even one who may not run them at all.
+/// Returns the choosers that a responding user counts as. A user who may not decide what the workflows do is
+/// restricted. That includes a user who may not run them at all.
 async fn choosers(services: &Services, inquiry: &Execution, user: Principal<'_>) -> Result<Vec<Chooser>> {
     let Some(rights) = services.rbac.rights().filter(|_| inquiry.parent.is_some()) else { return Ok(Vec::new()) };
     if rights.is_admin(user).await? {

@@ -53,7 +53,7 @@ impl SymmetricKey {
         Self { aes_key: aes_key.to_vec(), hmac_key: hmac_key.to_vec() }
     }
 
-    /// Returns the bytes of a key for another purpose, from which this one can't be computed.
+    /// Derives the bytes of a key for another purpose. The original key can't be computed from them.
     pub fn derive_bytes(&self, purpose: &str) -> [u8; 64] {
         Sha512::digest([purpose.as_bytes(), &self.aes_key, &self.hmac_key].concat()).into()
     }

@@ -1,4 +1,5 @@
-//! The key for the state of workflows. It derives from the datastore's key, which it doesn't reveal, so it can outlast it.
+//! The key for the state of workflows. It is derived from the datastore's key, but doesn't reveal that key. It can
+//! therefore stay in use after the datastore's key is replaced.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD as BASE64;

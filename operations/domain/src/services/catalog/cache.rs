@@ -25,7 +25,7 @@ type Loaded<V> = Result<Option<V>, StoreError>;
 #[derive(Debug)]
 pub(super) struct Cache<V, W = UnitWeighter>(LazyLock<Entries<String, Loaded<V>, W>>);
 
-/// Is bounded by memory, because the snapshot of an approval may have all hosts.
+/// This cache is bounded by memory, because the snapshot of an approval may list all hosts.
 pub(super) type Snapshots = Cache<Arc<ResourceSnapshot>, ByMemory>;
 
 #[derive(Debug, Clone)]

@@ -17,7 +17,7 @@ use crate::steps::SCRIPT_ACTION;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Dependence {
     Nothing,
-    /// The data of its workflow, which may differ if that runs for each item of another.
+    /// The data of the task's workflow. They may vary if that workflow runs once for each item of an outer task.
     Workflow,
     /// The item of its own task.
     Item,

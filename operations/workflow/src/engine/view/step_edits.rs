@@ -64,7 +64,7 @@ impl EditedStep {
         self.variables("env").chain(self.variables("files"))
     }
 
-    /// Recognizes the keys of the file, which differ from the parameters of the script's execution.
+    /// Returns advice for an edit that uses a key of the step's file. The script's execution has different parameters.
     fn misplaced(&self, name: &str, value: &Value, is_remote: bool) -> Option<String> {
         let own_key = |variable: &String| {
             format!(

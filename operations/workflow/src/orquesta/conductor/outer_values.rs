@@ -121,7 +121,8 @@ enum Way {
     Length,
 }
 
-/// Ends the path before a key that selects no certain part. The list reports a faulty key, if it gets there.
+/// Evaluates the keys of a path. The path is cut before the first key that doesn't select a definite part. An invalid
+/// key isn't an error here: the nested list reports it if it evaluates that key.
 fn resolve(path: &[Access], scope: &Scope<'_>) -> Vec<Way> {
     let value = |key: &str| evaluate(&format!("{{{{ {key} }}}}").into(), scope).ok();
     let way = |access: &Access| match access {

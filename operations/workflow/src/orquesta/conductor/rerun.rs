@@ -24,11 +24,12 @@ pub struct TaskRerun {
 }
 
 impl Conductor {
-    /// Re-runs the given tasks, or by default all failed tasks that ended the workflow. Canceled tasks run again
-    /// too. A task that follows another of these runs only if that leads to it again. The workflow's status becomes
-    /// `resuming`. Fails if the workflow hasn't completed, or if it hasn't reached a task.
+    /// Re-runs the given tasks, or by default all failed tasks that ended the workflow. Canceled tasks run again too.
+    /// If one of these tasks follows another, it runs only if the earlier one leads to it again. The workflow's status
+    /// becomes `resuming`. Fails if the workflow hasn't completed, or if it hasn't reached a task.
     ///
-    /// Of tasks in several sections, only those of the first count, because later sections of the cleanup run anew.
+    /// If the tasks are in several sections, only those in the first section count. Later sections of the cleanup run
+    /// anew.
     pub fn rerun(&mut self, requests: Option<&[TaskRerun]>) -> Result<()> {
         if !self.state.status.is_completed() {
             return Err(ConductError::NotRerunnable);

@@ -55,7 +55,8 @@ pub(super) async fn locked_by_address(
     Ok(hosts)
 }
 
-/// Like [`require_use`], for a host that a plain address in a parameter would lock. Its users would have to wait otherwise.
+/// Like [`require_use`], for a host that a plain address in a parameter would lock. Without this check, someone with no
+/// right to the host could make its users wait.
 pub(super) async fn require_lock_use(
     services: &Services,
     execution: &Execution,

@@ -21,7 +21,8 @@ pub struct PermittedHosts {
 }
 
 impl PermittedHosts {
-    /// Fails unless an attempt may use all hosts that its parameters name, none is in maintenance, and it holds their locks.
+    /// Fails unless the attempt may use all hosts that its parameters name. Also fails if one of the hosts is in
+    /// maintenance, or if the attempt lacks a lock that it needs.
     pub async fn of_attempt(
         services: &Services,
         plan: &Plan,
@@ -62,7 +63,8 @@ impl PermittedHosts {
         Ok(Self { hosts: admitted.collect(), withheld })
     }
 
-    /// Permits the test of a login, which changes nothing. So it needs no lock, and is also for those who maintain the host.
+    /// Permits the test of a login. A test changes nothing, so it needs no lock. The right to maintain the host is
+    /// enough for it.
     pub async fn of_test(services: &Services, execution: &Execution, host: &Host) -> Result<Self> {
         let user = execution.context.principal().unwrap_or(services.system_user());
         if let Some(rights) = services.rbac.rights()

@@ -148,8 +148,9 @@ impl HostRequest {
     }
 }
 
-/// Returns `true` if a workflow's list only looks like selectors, and means what the workflow makes of it. Steps and the
-/// lock policy are as new as selectors, so an unknown name is a mistake there.
+/// Returns `true` if a workflow's list only looks like selectors, and is left for the workflow to interpret. That never
+/// applies to steps, which have no content that predates selectors. For the same reason, it doesn't apply under the
+/// lock policy once hosts are registered.
 async fn is_label(services: &Services, plan: &Plan, execution: &Execution, list: &str) -> Result<bool> {
     if !plan.is_workflow() || plan.action.capabilities().program == Program::Steps {
         return Ok(false);

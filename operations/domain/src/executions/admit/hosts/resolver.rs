@@ -16,7 +16,8 @@ use crate::executions::record::large;
 use crate::hosts::{self, HostsByName, lists};
 use crate::{Denial, DomainError, Result, Services};
 
-/// The users who have chosen hosts through the workflows above, each with `true` if the hosts were computed from their input.
+/// The users who have chosen hosts through the workflows above. The value is `true` if the hosts were computed from
+/// that user's input.
 pub(super) type Choosers = BTreeMap<OwnedPrincipal, bool>;
 
 pub(super) struct ResolvedList {
@@ -116,7 +117,8 @@ impl<'a> Resolver<'a> {
         chosen.filter(|name| self.known.contains_key(*name)).map(str::to_owned).collect()
     }
 
-    /// Fails unless the choosers may use a host. Returns `true` if their rights don't count, because a cleanup returns to it.
+    /// Fails unless the choosers may use a host. Returns `true` if the check was skipped, because a cleanup returns to
+    /// a host that its run has used.
     async fn check_choosers(&mut self, host: &Host, choosers: &Choosers) -> Result<bool> {
         if self.earlier.have_used(&host.name).await? {
             return Ok(true);

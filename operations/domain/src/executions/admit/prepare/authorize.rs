@@ -43,7 +43,7 @@ async fn add_former_records(
     sources: BTreeSet<Id>,
 ) -> Result<()> {
     let mut marks = execution.marks.as_ref().map(|marks| marks.parameters.clone()).unwrap_or_default();
-    // Those nodes know what the defaults of a bundled action do.
+    // Nodes of release 0.5.0 know what the defaults of a bundled action do.
     if !plan.action.is_bundled()
         && let Ok(parameters) = plan.final_parameters(services, execution).await?
     {

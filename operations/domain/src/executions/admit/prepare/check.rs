@@ -30,7 +30,7 @@ fn validate(rendered: &Rendered) -> Result<()> {
         if request.origin != Origin::Rule {
             return Ok(());
         }
-        // A parameter is still a template, because of the cause.
+        // Rendering has failed, so a parameter is still a template. The error therefore also names the cause.
         return check_parameters(plan, PackBehavior::default(), parameters, parameters)
             .map_err(|error| change_text(error, |text| rendered.show(&format!("{text}; {cause}"))));
     }
@@ -73,7 +73,7 @@ pub fn check_enabled(plan: &Plan) -> Result<()> {
     Err(DomainError::Invalid(format!("Unable to execute. Action \"{}\" is disabled.", plan.action.reference)))
 }
 
-/// Checks the rendered parameters against the schemas, and that the given ones override nothing immutable.
+/// Checks the rendered parameters against the schemas. Also fails if `given` overrides an immutable parameter.
 pub fn check_parameters(plan: &Plan, behavior: PackBehavior, live: &Object, given: &Object) -> Result<()> {
     model::schema::check_parameters(&plan.parameters, live)?;
     check_formats(plan, behavior, live)?;

@@ -17,11 +17,11 @@ use crate::services::catalog::durations::convert_durations;
 use crate::{DomainError, Result, Services};
 
 pub(super) struct Rendered {
-    /// The parameters that are rendered only at the start are optional in it.
+    /// In this plan, the parameters that aren't rendered until the start are optional.
     pub plan: Arc<Plan>,
-    /// It has only the names of its parameters. Its secrets and marks are those of `parameters`.
+    /// The request keeps only the names of its parameters. Its secrets and marks describe the values in `parameters`.
     pub request: ExecutionRequest,
-    /// After a failure, they are still templates.
+    /// If rendering has failed, these are still templates.
     pub parameters: Object,
     /// The reason why the parameters can't be rendered.
     pub failure: Option<String>,

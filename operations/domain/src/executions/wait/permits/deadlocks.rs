@@ -48,7 +48,7 @@ impl Waiter {
 
 /// Fails a task if an execution that has just begun to wait for a host would never get it.
 pub async fn break_deadlock(services: &Services, waiting: &Execution) -> Result<(), PermitError> {
-    // Each waiter comes with the latest task on the way to it, and with `true` if it is such a task itself.
+    // Each entry has a waiter, the latest task on the path to that waiter, and whether the waiter is itself a task.
     let mut unvisited = vec![(Waiter::new(waiting), None::<(Id, String)>, false)];
     let mut visited = HashSet::new();
     while let Some((waiter, task, is_task)) = unvisited.pop() {
@@ -76,7 +76,7 @@ pub async fn break_deadlock(services: &Services, waiting: &Execution) -> Result<
     Ok(())
 }
 
-/// Returns the tasks at any depth that wait for more than turns inside the workflow.
+/// Returns the workflow's tasks, at any depth, that wait for a host key other than a turn inside the workflow.
 async fn waiters_below(services: &Services, workflow: Id) -> Result<Vec<Waiter>, PermitError> {
     let workflows = unfinished::with_workflows_below(services, vec![workflow]).await?;
     let is_outside = |key: &String| host_locks::workflow_of(key).is_none_or(|id| !workflows.contains(&id));

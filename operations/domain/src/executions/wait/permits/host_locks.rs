@@ -111,7 +111,8 @@ async fn keys(services: &Services, execution: &Execution, written: &WrittenHosts
     Ok(targets(services, execution, written).await?.into_iter().flat_map(|target| target.keys).collect())
 }
 
-/// Returns the registered hosts that have the name or the address of a plain item. More items can't be locked.
+/// Returns the registered hosts that have the name or the address of a plain item. Looks up at most one item more than
+/// [`MAX_LOCKED_HOSTS`], because a longer list can't be locked anyway.
 pub(crate) async fn candidates(services: &Services, plain: &[PlainHost]) -> Result<Vec<Host>> {
     let items = BTreeSet::from_iter(plain).into_iter().take(MAX_LOCKED_HOSTS + 1);
     let texts = Vec::from_iter(items.flat_map(PlainHost::names).map(|name| Key::from(host_key(name))));
@@ -128,7 +129,8 @@ pub fn held_by(execution: &Execution) -> BTreeSet<String> {
     keys.map(|key| lock_of(key).to_owned()).collect()
 }
 
-/// The workflows above an execution that hold hosts, the nearest first. They may hold a thousand, of which a task needs one.
+/// The workflows above an execution that hold hosts, the nearest first. They may hold a thousand hosts, while a task
+/// needs only one.
 pub(super) struct HoldersAbove(Vec<StoredExecution>);
 
 impl HoldersAbove {
@@ -152,7 +154,7 @@ impl HoldersAbove {
     fn holder(&self, lock: &str) -> Option<Id> {
         let is_for_lock = |permit: &GrantedPermit| lock_of(&permit.key) == lock;
         let holds = |workflow: &&StoredExecution| {
-            // Permits are requested in the order of their locks, so the search of all is only for a missing one.
+            // Permits are requested in the order of their locks. The linear search runs only if the binary one fails.
             let permits = &workflow.permits;
             let place = permits.partition_point(|permit| is_host_key(&permit.key) && lock_of(&permit.key) < lock);
             permits.get(place).is_some_and(is_for_lock) || permits.iter().any(is_for_lock)
@@ -160,8 +162,9 @@ impl HoldersAbove {
         self.0.iter().find(holds).map(|workflow| workflow.id)
     }
 
-    /// Returns a lock that a task may not wait for, with the workflow that should have it. A workflow can't be asked to
-    /// lock the hosts of another team.
+    /// Returns the nearest workflow, and a lock that the task needs but no workflow above it holds. The task may not
+    /// wait for such a lock. A task of another team is exempt, because a workflow can't be asked to lock that team's
+    /// hosts.
     fn find_missing<'a>(
         &self,
         services: &Services,

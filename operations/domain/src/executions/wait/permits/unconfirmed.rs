@@ -21,10 +21,10 @@ use crate::{Feature, Result, Services};
 
 /// Time that a runner has to ask the hosts.
 pub const CHECK_TIMEOUT: Duration = Duration::from_secs(60);
-/// More frequent logins that fail would make OpenSSH ban the node.
+/// If failed logins were more frequent than this, OpenSSH would ban the node.
 pub const MIN_LOGIN_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(60);
-/// Between these bounds, the interval is the age of the work, divided by this.
+/// The interval between checks is the age of the work divided by this, within the two bounds above.
 const CHECK_INTERVAL_DIVISOR: u32 = 10;
 const MAX_CHECKS_AT_ONCE: u64 = 20;
 
@@ -94,7 +94,7 @@ pub(super) async fn change(
     Ok(BTreeSet::new())
 }
 
-/// Enqueues the executions whose hosts are to be asked for the runners. A check that gets lost is repeated.
+/// Enqueues the executions whose checks are due, so that runners ask their hosts. A check that gets lost is repeated.
 pub async fn enqueue_due_checks(services: &Services) -> Result<()> {
     let due = Query::filter(Condition::Le("check_at", services.now().into())).order(Order::Asc("check_at"));
     for work in services.store.find_all::<UnconfirmedWork>(&due.limit(MAX_CHECKS_AT_ONCE)).await? {

@@ -95,8 +95,8 @@ impl Conductor {
         }
     }
 
-    /// Discards all instances of the steps that a re-run starts anew. Otherwise an item that it doesn't get to could later
-    /// continue in the middle of its former run.
+    /// Discards all instances of the steps that a re-run starts anew. Otherwise, an item that this re-run doesn't reach
+    /// could later continue in the middle of its former run.
     pub(super) fn discard_steps(&mut self, requests: &[TaskRerun], followers: &BTreeSet<u32>) {
         if !self.is_steps() {
             return;
