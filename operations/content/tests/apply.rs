@@ -2,6 +2,8 @@
 
 #[path = "apply/crashes.rs"]
 mod crashes;
+#[path = "apply/missing_values.rs"]
+mod missing_values;
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock};

@@ -22,6 +22,7 @@ mod http_bodies;
 mod installed;
 mod known;
 mod layout;
+pub(crate) mod needs;
 mod plaintext_secrets;
 mod policies;
 mod pools;

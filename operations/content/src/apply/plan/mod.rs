@@ -7,6 +7,7 @@ mod hosts;
 mod inventory;
 mod keys;
 mod ledger;
+mod missing_values;
 mod overrides;
 mod packs;
 mod teams;
@@ -23,6 +24,7 @@ use store::{Query, StoreExt};
 
 use self::inventory::Inventory;
 use self::ledger::{Ledger, digest};
+use self::missing_values::Outlook;
 use super::settings::is_access_control;
 use crate::install::planning::staging::StagedPack;
 use crate::install::{InstallContext, InstallRequest};
@@ -43,9 +45,11 @@ pub async fn prepare(context: &InstallContext, input: &ApplyInput, run: &ApplyRu
     let applied = all_by(services, |applied: &AppliedManifest| applied.id).await?;
     let mut ledger = Ledger::new(name, input.prune, applied.into_values());
     let mut request = packs::request(manifest, &run.user);
-    if let Some(team) = &run.team {
-        request.only_packs = Some(teams::confine(services, team, manifest, &mut ledger).await?.packs);
-    }
+    let team = match &run.team {
+        Some(team) => Some(teams::confine(services, team, manifest, &mut ledger).await?),
+        None => None,
+    };
+    request.only_packs = team.as_ref().map(|team| team.packs.clone());
     let teams = teams::plan(services, manifest, &mut ledger).await?;
     let teams = if services.rbac.is_on() { Arc::new(teams) } else { Arc::default() };
     request.options.teams = Some(teams.clone());
@@ -64,6 +68,11 @@ pub async fn prepare(context: &InstallContext, input: &ApplyInput, run: &ApplyRu
     let switches = packs::plan_unlisted(services, &inventory, &overrides, &mut ledger).await?;
     let packs = Box::pin(packs::plan_staged(services, &mut inventory, &overrides, &mut request, &mut ledger)).await?;
     ledger.warn_of_shared_name(name);
+    let affected = packs::affected(services, manifest, &overrides, &request).await?;
+    let missing =
+        Box::pin(Outlook::new(services, &inventory, &ledger.writes, team.as_ref()).warnings(&affected)).await?;
+    // These come first, because the list is cut off.
+    ledger.warnings.splice(..0, missing);
 
     let Ledger { resources, writes, mut changes, mut drift, mut warnings, fingerprints, .. } = ledger;
     changes.sort_by(|a, b| (a.kind, &a.name).cmp(&(b.kind, &b.name)));

@@ -1,12 +1,13 @@
 //! Plans the installation of a manifest's packs, and the effects of its overrides on other packs.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
 use api::apply::{Manifest, ManifestPack};
 use api::packs::{ChangedFile, ChangedResource, PackPlan};
 use domain::{DomainError, Result, Services};
 use model::Id;
 use model::pack::apply::{ApplyChange, ApplyOperation, ManagedKind, PackStep, Switch};
+use model::pack::overrides::GLOBAL;
 use serde_json::json;
 
 use super::inventory::{Inventory, declared_now};
@@ -158,6 +159,27 @@ pub async fn plan_unlisted(
         }
     }
     Ok(switches)
+}
+
+/// Returns the packs that the manifest installs, configures or overrides, with the overrides that apply after the run. Those
+/// include what operators have disabled. Call it after [`plan_staged`].
+pub async fn affected(
+    services: &Services,
+    manifest: &Manifest,
+    overrides: &OverrideChanges,
+    request: &InstallRequest,
+) -> Result<BTreeMap<String, Overrides>> {
+    let mut packs = request.options.overrides.clone();
+    for pack in manifest.configs.keys().chain(manifest.overrides.keys()) {
+        if pack == GLOBAL || packs.contains_key(pack) {
+            continue;
+        }
+        let [before, after] = overrides.of_pack(pack);
+        let files = declared_now(services, pack).await?;
+        let comparison = compare(pack, &stored_states(services, pack).await?, (&files, &before), (&files, &after));
+        packs.insert(pack.clone(), after.with_pinned(comparison.kept));
+    }
+    Ok(packs)
 }
 
 fn warn_of_unknown_names(pack: &str, files: &Declared, overrides: &Overrides, ledger: &mut Ledger) {

@@ -17,6 +17,13 @@ pub struct ConfigRead {
     place: Place,
 }
 
+impl ConfigRead {
+    /// Returns the key, unless the expression allows it to be missing.
+    pub fn required_key(&self) -> Option<&str> {
+        (!self.is_optional).then_some(&self.key)
+    }
+}
+
 /// Finds `config(key)`, `config().key` and similar forms. Only YAQL takes a bare word for a string.
 pub fn find(document: &Value, file: &Place) -> Vec<ConfigRead> {
     static CALL: LazyLock<Regex> = LazyLock::new(|| code::pattern(r#"[^\w.'"]config\( *(['"]?)(\w+)['"]? *\)"#));

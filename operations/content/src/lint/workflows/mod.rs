@@ -167,6 +167,11 @@ pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known:
 }
 
 impl Workflow {
+    /// Returns the settings that it reads with `config()` and without a default.
+    pub fn required_settings(&self) -> impl Iterator<Item = &str> {
+        self.config_reads.iter().filter_map(config_keys::ConfigRead::required_key)
+    }
+
     fn check_inputs(&self, parameters: &[&String], place: &Place, findings: &mut Findings) {
         for (name, _) in self.inputs.iter().filter(|(name, default)| default.is_null() && !parameters.contains(&name)) {
             let hint = suggest::hint(name, parameters);
