@@ -3,26 +3,28 @@
 //! `server` speaks the protocol, and hands each call to this command's loop, which owns the API's client.
 
 mod actions;
+mod arguments;
+mod envelope;
 mod executions;
 mod output;
 mod server;
-
-use std::os::fd::AsFd;
+mod transport;
 
 use api::root::GetCurrentUser;
 use clap::ArgAction;
-use model::{NamePattern, Object};
+use futures::StreamExt;
+use model::{NamePattern, Object, shorten};
 use rmcp::ServiceExt;
 use rmcp::model::{Tool, ToolAnnotations};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tokio::sync::mpsc;
 
 use self::actions::{DescribeAction, FindActions, RunAction};
 use self::executions::{ExplainExecution, ListExecutions};
 use self::output::ReadOutput;
-use self::server::Server;
+use self::server::{Call, Server};
+use self::transport::Stdio;
 use crate::args::option;
 use crate::client::Client;
 use crate::command::Command;
@@ -30,7 +32,6 @@ use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::terminal::print_line_to_stderr;
 
-const MAX_WAITING_CALLS: usize = 16;
 /// Size in bytes of the largest text or result in an answer.
 const MAX_TEXT_BYTES: usize = 16_000;
 
@@ -63,16 +64,14 @@ trait ToolCall: DeserializeOwned + JsonSchema {
     async fn answer(self, session: &Session<'_>) -> Result<Value>;
 
     fn tool() -> Tool {
-        let mut schema = model::resource::to_object(&schemars::schema_for!(Self));
+        let mut schema = arguments::schema::<Self>();
         let description = schema.remove("description").unwrap_or_default();
         let annotations = ToolAnnotations::new().read_only(Self::NAME != RunAction::NAME).idempotent(true);
         Tool::new(Self::NAME, description.as_str().unwrap_or_default().to_owned(), schema).with_annotations(annotations)
     }
 
     async fn call(session: &Session<'_>, arguments: Object) -> Result<Value> {
-        let arguments: Self = model::input::read(&arguments.into())
-            .map_err(|error| Error::failed(format!("Invalid arguments: {error}")))?;
-        arguments.answer(session).await
+        arguments::read::<Self>(arguments)?.answer(session).await
     }
 }
 
@@ -84,7 +83,18 @@ async fn call(session: &Session<'_>, tool: &str, arguments: Object) -> Result<Va
         ExplainExecution::NAME => ExplainExecution::call(session, arguments).await,
         ReadOutput::NAME => ReadOutput::call(session, arguments).await,
         RunAction::NAME => RunAction::call(session, arguments).await,
-        _ => Err(Error::failed(format!("There is no tool \"{tool}\"."))),
+        _ => Err(Error::failed(format!("There is no tool \"{}\".", shorten::name(tool)))),
+    }
+}
+
+/// Answers a call, or stops its work when it is canceled.
+async fn answer(session: &Session<'_>, Call { request, mut reply }: Call) {
+    tokio::select! {
+        biased;
+        () = reply.closed() => {}
+        outcome = call(session, &request.name, request.arguments.unwrap_or_default()) => {
+            let _ = reply.send(outcome.map_err(|error| explain(&error)));
+        }
     }
 }
 
@@ -102,19 +112,14 @@ async fn serve(context: &Context) -> Result<()> {
         ReadOutput::tool(),
     ];
     tools.extend((!session.allowed.is_empty()).then(RunAction::tool));
-    let (calls, mut waiting) = mpsc::channel(MAX_WAITING_CALLS);
+    let (server, mut calls) = Server::new(tools);
     let protocol = async {
-        let running = Server { tools, calls }.serve((open(std::io::stdin())?, open(std::io::stdout())?)).await?;
+        let running = server.serve(Stdio::open()?).await?;
         Ok::<_, Box<dyn std::error::Error>>(running.waiting().await?)
     };
     let answers = async {
-        warn_of_rights(session.client).await;
-        while let Some((request, reply)) = waiting.recv().await {
-            if !reply.is_closed() {
-                let answer = call(&session, &request.name, request.arguments.unwrap_or_default()).await;
-                let _ = reply.send(answer.map_err(|error| explain(&error)));
-            }
-        }
+        let calls = futures::stream::poll_fn(|waker| calls.poll_recv(waker));
+        tokio::join!(warn_of_rights(session.client), calls.for_each_concurrent(None, |call| answer(&session, call)));
         std::future::pending().await
     };
     tokio::select! {
@@ -124,10 +129,6 @@ async fn serve(context: &Context) -> Result<()> {
         }),
         never = answers => never,
     }
-}
-
-fn open(stream: impl AsFd) -> std::io::Result<tokio::fs::File> {
-    Ok(std::fs::File::from(stream.as_fd().try_clone_to_owned()?).into())
 }
 
 async fn warn_of_rights(client: &Client) {

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::{Site, fixed};
 
-const PACKAGES: [&str; 1] = ["mcp==2.4.1"];
+pub(super) const PACKAGES: [&str; 1] = ["mcp==2.4.1"];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn assistant_with_shares_finds_a_failure_and_has_its_fix_approved() -> Result<()> {

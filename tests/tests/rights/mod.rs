@@ -2,6 +2,7 @@
 
 mod answers;
 mod assistant;
+mod assistant_server;
 mod defaults;
 mod every_parameter;
 mod exempt_schedules;
