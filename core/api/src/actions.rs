@@ -48,6 +48,9 @@ pub struct ActionOverviewQuery {
 pub struct ActionParameters {
     /// Schemas by name: those of the runner's parameters, updated by the action's.
     pub parameters: Object,
+    /// The parameters that take selectors of registered hosts, such as `group:web`. Releases before 0.6.0 omit this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub host_parameters: Option<Vec<String>>,
 }
 
 /// The permitted values of a parameter, in the order of their source.

@@ -102,8 +102,11 @@ impl Handler for GetActionParameters {
     const SPEC: Spec = Spec::requires("Get the parameters of an action and its runner.", Permission::ActionView);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<ActionParameters>> {
-        let Action { parameters, .. } = overview(&ctx, ctx.by_ref::<Action>().await?.doc).await?;
-        Response::json(&ActionParameters { parameters })
+        let Action { reference, parameters, .. } = overview(&ctx, ctx.by_ref::<Action>().await?.doc).await?;
+        let plan = ctx.services().catalog.plan(&reference).await?;
+        let takes_hosts = |name: &&String| plan.as_ref().is_some_and(|plan| plan.takes_selectors(name));
+        let host_parameters = Some(parameters.keys().filter(takes_hosts).cloned().collect());
+        Response::json(&ActionParameters { parameters, host_parameters })
     }
 }
 

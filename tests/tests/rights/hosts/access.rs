@@ -18,6 +18,17 @@ async fn whoever_chooses_a_host_needs_the_right() -> Result<()> {
     fleet.steps("marked", json!({"parameters": {"x": {"type": "string", "format": "host"}}, "steps": steps}))?;
     fleet.steps("nested", json!({"parameters": {"x": text}, "steps": steps}))?;
     fleet.st2("pack install ./ops")?;
+    for (action, expected) in [
+        ("core.remote", json!(["hosts"])),
+        ("core.playbook", json!(["hosts"])),
+        ("linux.wait_for_ssh", json!(["hostname"])),
+        ("linux.traceroute", json!(["hosts"])),
+        ("ops.marked", json!(["x"])),
+        ("ops.nested", json!([])),
+    ] {
+        let view = fleet.admin.get(&format!("/v1/actions/views/parameters/{action}")).await?;
+        assert_eq!(view["host_parameters"], expected, "{action}");
+    }
     let role = json!({"name": "one", "permission_grants": [{"resource_uid": "host_group:own", "permission_types": ["host_use"]}]});
     fleet.apply(json!({"roles": [role], "assignments": {"ana": ["one"]}}), "")?;
     assert_has(fleet.st2("host set web1 --groups web,own")?, "role one gains host_use through group:own");
