@@ -23,8 +23,9 @@ fn describe(outcome: &LoginTest) -> String {
             CheckState::Warning => "WARN",
             CheckState::Failed => "FAIL",
         };
-        lines.push(format!("{label:<5} {}: {}", check.step.as_str().replace('_', " "), check.message));
+        lines.push(format!("{label:<5} {}: {}", check.step.label(), check.message));
         lines.extend(check.advice.iter().map(|advice| format!("      {advice}")));
     }
+    lines.push(if outcome.succeeded { "The login works." } else { "The login failed." }.to_owned());
     escape(&lines.join("\n")).into_owned()
 }

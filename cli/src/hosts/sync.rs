@@ -124,7 +124,8 @@ fn translate(found: BTreeMap<String, HostSettings>, hosts: &Names, groups: &Name
 
 /// Adds the source's other hosts that the inventory still lists, with their present settings, so that they aren't pruned.
 async fn keep_left_out(context: &Context, source: &str, listed: &Names, selected: &mut Hosts) -> Result<()> {
-    let mut kept = context.client.call(ListHosts.query(&HostListQuery::default())).await?;
+    let registered = context.client.call(ListHosts.query(&HostListQuery::default())).await?;
+    let mut kept = Vec::from_iter(registered.into_iter().map(|listed| listed.host));
     kept.retain(|host| {
         host.source.as_deref() == Some(source) && listed.contains(&host.name) && !selected.contains_key(&host.name)
     });

@@ -1,6 +1,6 @@
 //! Hosts as tables for people.
 
-use api::hosts::{GetHost, Host, HostAccess, HostAccessKind, HostListQuery, ListHosts};
+use api::hosts::{GetHost, HostAccess, HostAccessKind, HostListQuery, LastLoginTest, ListHosts, ListedHost};
 use api_client::IntoRequest;
 use serde_json::{Value, json};
 
@@ -8,26 +8,34 @@ use crate::context::Context;
 use crate::error::Result;
 use crate::output::{Format, value};
 
-const COLUMNS: [&str; 5] = ["name", "login", "groups", "key", "state"];
+const COLUMNS: [&str; 6] = ["name", "login", "groups", "key", "state", "last_test"];
 
 /// Returns `true` if the fields of the API are wanted.
 fn is_for_programs(context: &Context) -> bool {
     context.style.format != Format::Human || context.everything() || context.attributes().is_some()
 }
 
-fn row(host: &Host) -> Value {
-    let state = match (&host.maintenance, &host.rejected_key) {
-        (Some(maintenance), _) => maintenance.to_string(),
-        (None, Some(_)) => "host key rejected".to_owned(),
-        (None, None) => "in service".to_owned(),
-    };
+fn row(ListedHost { host, last_test, has_kept_lock }: &ListedHost) -> Value {
+    let states = [
+        host.maintenance.as_ref().map(ToString::to_string),
+        has_kept_lock.then(|| "locked, because work may still be running".to_owned()),
+        host.rejected_key.as_ref().map(|_| "host key rejected".to_owned()),
+        last_test.as_ref().and_then(|test| test.failed_step).map(|_| "login test failed".to_owned()),
+    ];
+    let states = Vec::from_iter(states.into_iter().flatten());
     json!({
         "name": host.name,
         "login": host.login.describe(&host.name),
         "groups": host.settings().groups.join(", "),
         "key": host.key.as_deref().unwrap_or_default(),
-        "state": state,
+        "state": if states.is_empty() { "in service".to_owned() } else { states.join("\n") },
+        "last_test": last_test.as_ref().map(describe_test).unwrap_or_default(),
     })
+}
+
+fn describe_test(test: &LastLoginTest) -> String {
+    let outcome = test.failed_step.map_or("ok".to_owned(), |step| format!("FAILED ({})", step.label()));
+    format!("{outcome}, {}", test.at.to_datetime().format("%Y-%m-%d %H:%M UTC"))
 }
 
 fn describe(HostAccess { kind, name, through, permissions, users }: &HostAccess) -> String {
@@ -39,7 +47,7 @@ fn describe(HostAccess { kind, name, through, permissions, users }: &HostAccess)
 }
 
 pub async fn list(context: &Context) -> Result<()> {
-    let request = ListHosts.query(&HostListQuery { group: context.matches.text("group") });
+    let request = ListHosts.query(&HostListQuery { group: context.matches.text("group"), ..HostListQuery::default() });
     if is_for_programs(context) {
         let documents = context.client.send(request).await?.documents();
         context.show_list(&documents, &context.columns(&documents, &value::union(&documents)));
@@ -55,18 +63,19 @@ pub async fn get(context: &Context) -> Result<()> {
         context.show(&json!(details), &["name"], false);
         return Ok(());
     }
-    let (host, mut shown) = (&details.host, row(&details.host));
+    let has_kept_lock = details.lock.as_ref().is_some_and(|lock| lock.is_kept);
+    let listed = ListedHost { host: details.host, last_test: details.last_test, has_kept_lock };
+    let host = &listed.host;
+    let mut shown = row(&listed);
     let access = match &details.access {
         Some(entries) => Vec::from_iter(entries.iter().map(describe).chain(["administrators".to_owned()])).join("\n"),
         None => "all users, because RBAC is off".to_owned(),
     };
     let trusted = Vec::from_iter(host.host_keys.iter().map(|key| key.fingerprint.as_str())).join("\n");
     let rejected = host.rejected_key.as_ref().map(|key| key.fingerprint.clone());
-    if details.lock.as_ref().is_some_and(|lock| lock.is_kept) && host.maintenance.is_none() {
-        shown["state"] = "locked, because work may still be running".into();
-    }
     for (name, text) in [
         ("lock", details.lock.as_ref().map(|lock| lock.message.clone())),
+        ("test_failure", listed.last_test.as_ref().and_then(|test| test.cause.clone())),
         ("access", Some(access)),
         ("host_keys", Some(trusted)),
         ("rejected_key", rejected),

@@ -1,6 +1,6 @@
 //! Registered hosts.
 
-pub use model::host::login_test::{CheckState, LoginTest};
+pub use model::host::login_test::{CheckState, LoginStep, LoginTest};
 pub use model::host::{Host, HostSettings};
 use model::{Id, Timestamp};
 use schemars::JsonSchema;
@@ -9,9 +9,10 @@ use serde_with::skip_serializing_none;
 
 use crate::Empty;
 use crate::endpoint::endpoints;
+use crate::list::PageQuery;
 
 endpoints! {
-    ListHosts: Api GET "/hosts", query: HostListQuery => Vec<Host>;
+    ListHosts: Api GET "/hosts", query: HostListQuery => Vec<ListedHost>;
     GetHost { name }: Api GET "/hosts/{name}" => HostDetails;
     SetHost { name }: Api PUT "/hosts/{name}", body: HostSettings => Host;
     DeleteHost { name }: Api DELETE "/hosts/{name}" => Empty, status: NO_CONTENT;
@@ -27,6 +28,34 @@ endpoints! {
 pub struct HostListQuery {
     /// Only the hosts of this group.
     pub group: Option<String>,
+    /// Words that must all occur in the host's selectors, login or state, in any case.
+    pub q: Option<String>,
+    #[serde(flatten)]
+    pub page: PageQuery,
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct ListedHost {
+    #[serde(flatten)]
+    pub host: Host,
+    pub last_test: Option<LastLoginTest>,
+    /// The host is locked, because work that has ended may still run there.
+    #[serde(default)]
+    pub has_kept_lock: bool,
+}
+
+/// The latest test of a host's login. A change of its address, port, user or key discards the test.
+#[skip_serializing_none]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct LastLoginTest {
+    pub at: Timestamp,
+    /// The node that made the test.
+    pub node: String,
+    /// Absent if the login worked.
+    pub failed_step: Option<LoginStep>,
+    /// The message of that step, if the caller may test the login.
+    pub cause: Option<String>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -41,6 +70,8 @@ pub struct HostDetails {
     pub can_test: bool,
     /// Null unless a run with the policy `action.concurrency.host` has locked the host.
     pub lock: Option<HostLock>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_test: Option<LastLoginTest>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -95,6 +126,10 @@ pub struct NewMaintenance {
 pub struct HostChoicesQuery {
     /// Ref of an action, which needn't exist. If it is a team's and the caller may run it, the team's hosts are listed.
     pub action: Option<String>,
+    /// Words that must all occur in the selector, in any case.
+    pub q: Option<String>,
+    #[serde(flatten)]
+    pub page: PageQuery,
 }
 
 /// A group or host that a run may use.

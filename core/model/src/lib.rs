@@ -127,5 +127,5 @@ collections! {
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, OutboxMessage, SecondFactorUse, BulkOperation,
     execution::wait::KeptSignal, FileLink, StoredFile, UnconfirmedWork,
     RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool, RbacSwitch, RedundancyRecord,
-    cluster::node_warning::ReportedWarning,
+    cluster::node_warning::ReportedWarning, host::login_test::LoginTestRecord,
 }

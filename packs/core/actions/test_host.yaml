@@ -8,3 +8,6 @@ parameters:
     type: string
     description: Name of the registered host.
     required: true
+  must_succeed:
+    type: boolean
+    description: Fail if the login fails. This is the default, except for a task of a workflow, which can read the result instead.

@@ -1,9 +1,10 @@
-//! `core.test_host`: tests the login to a registered host. A failed login is its finding, so it raises no alert.
+//! `core.test_host`: tests the login to a registered host. The result has the checks, whatever the status.
 
 use std::time::Duration;
 
 use async_trait::async_trait;
 use domain::executions::admit::hosts::PermittedHosts;
+use domain::hosts::last_tests;
 use model::host::login_test::{LoginCheck, LoginStep, LoginTest};
 use model::host::selector::Selector;
 use model::{Host, Object, Status};
@@ -17,6 +18,7 @@ use super::step;
 use crate::python_script::outcome::native_result;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::execute::text;
+use crate::worker::until_store_answers;
 
 const SUDO_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time for which a login waits for earlier failures to be forgotten. The one with the node's key is meant to fail, so it
@@ -32,11 +34,29 @@ impl Runner for TestHost {
         let name = text(&run.parameters.action, "name").unwrap_or_default();
         let host = domain::hosts::read(run.services, Selector::host_in(name).unwrap_or(name)).await?.doc;
         let mut stop = run.stop.clone();
-        tokio::select! {
-            tested = Box::pin(test(run, &host)) => Ok(AttemptOutcome::new(Status::Succeeded, native_result(Ok(json!(tested?)), ""))),
-            reason = stop.next() => Ok(AttemptOutcome::new(reason.status(), Value::Null)),
+        let tested = tokio::select! {
+            tested = Box::pin(test(run, &host)) => tested?,
+            reason = stop.next() => return Ok(AttemptOutcome::new(reason.status(), Value::Null)),
+        };
+        let record = || last_tests::record(run.services, &host, &tested);
+        if let Some(Err(error)) = until_store_answers(&run.stop, record).await {
+            tracing::warn!(%error, host = host.name, "the test of the login can't be recorded");
         }
+        // Workflows branch on the result, which a failed task would keep them from.
+        let must_succeed = run.parameters.action.get("must_succeed").and_then(Value::as_bool);
+        Ok(outcome(&host, &tested, must_succeed.unwrap_or(run.execution.parent.is_none())))
     }
+}
+
+fn outcome(host: &Host, tested: &LoginTest, must_succeed: bool) -> AttemptOutcome {
+    let Some(check) = tested.failure().filter(|_| must_succeed) else {
+        return AttemptOutcome::new(Status::Succeeded, native_result(Ok(json!(tested)), ""));
+    };
+    let message = check.message.replace('\n', " ");
+    let mut result =
+        native_result(Err(format!("The test of {} failed ({}): {message}", host.name, check.step.label())), "");
+    result["result"] = json!(tested);
+    AttemptOutcome::new(Status::Failed, result)
 }
 
 async fn test(run: &Attempt<'_>, host: &Host) -> Result<LoginTest, AttemptError> {

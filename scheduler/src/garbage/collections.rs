@@ -137,14 +137,16 @@ impl Collector {
         Ok(keys.into_iter().find_map(|(field, time)| (field == kind.field).then_some(time)))
     }
 
-    /// Deletes expired signals, incidents, idempotency records, and those of deliveries to webhooks.
+    /// Deletes expired signals, incidents, idempotency records, those of deliveries to webhooks, and the login tests of
+    /// deleted hosts.
     pub(super) async fn named_requests(&self) -> Result<u64> {
         let now = self.services.now();
         Ok(self.delete_by_age(NAMED_REQUESTS, now).await?
             + self.delete_by_age(INCIDENTS, now).await?
             + self.delete_by_age(SIGNALS, now).await?
             + self.delete_by_age(WEBHOOK_DELIVERIES, now).await?
-            + self.delete_by_age(WEBHOOK_REJECTIONS, now).await?)
+            + self.delete_by_age(WEBHOOK_REJECTIONS, now).await?
+            + domain::hosts::last_tests::delete_orphans(&self.services).await?)
     }
 
     /// Deletes expired datastore keys, except those that are set again meanwhile.

@@ -76,7 +76,7 @@ pub(super) fn find(reference: &str) -> Option<BundledAction> {
                 (Value, &["from", "to", "subject", "send_empty_body", "content_type", "body", "files"]),
             ],
         ),
-        "core.test_host" => (BuiltIn, Computes, &[(Value, &["name"])]),
+        "core.test_host" => (BuiltIn, Computes, &[(Value, &["name", "must_succeed"])]),
         "core.uuid" => (Python, Computes, &[(Value, &["uuid_type"])]),
         "core.winrm_cmd" | "core.winrm_ps_cmd" => (Given, Changes, &[]),
         "debug.print_ctx" => (Python, Computes, &[(Value, &["ctx"])]),

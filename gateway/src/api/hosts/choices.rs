@@ -1,40 +1,56 @@
 //! The groups and hosts that a form offers.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use api::hosts::{HostChoice, ListHostChoices};
+use api::hosts::{Host, HostChoice, HostChoicesQuery, ListHostChoices};
 use auth::{Permission, Target};
-use store::Query;
+use domain::hosts::directory::HostDirectory;
+use model::host::selector::Selector;
 
-use crate::http::{Handler, RequestContext, Response, Result, RouteAccess, Spec};
+use super::search::Words;
+use crate::http::{Handler, Page, RequestContext, Response, Result, RouteAccess, Spec, count_headers};
 
 impl Handler for ListHostChoices {
     const SPEC: Spec = Spec::new("List the groups and hosts that the caller's runs may use.", RouteAccess::Login);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<HostChoice>>> {
-        let (services, action) = (ctx.services(), Self::query(&ctx)?.action.unwrap_or_default());
-        let teams = services.rbac.teams().await?;
-        let can_run = ctx.identity.can_use(Permission::ActionExecute)
-            && ctx.identity.grants.can_on(Permission::ActionExecute, &Target::action(&action));
-        let team = teams.of_ref(&action).filter(|_| can_run);
-        let (mut choices, mut refused) = (BTreeMap::new(), BTreeSet::new());
-        for host in domain::hosts::find(services, Query::all()).await?.values() {
-            let selectors = Vec::from_iter(host.selectors().map(|selector| selector.to_string()));
-            let is_usable = match team {
-                Some(team) => selectors.iter().any(|selector| team.hosts.contains(selector)),
-                None => super::can(&ctx, Permission::HostUse, host),
-            };
-            if !is_usable {
-                refused.extend(selectors);
-                continue;
-            }
-            for selector in selectors {
-                let choice =
-                    choices.entry(selector.clone()).or_insert(HostChoice { selector, hosts: 0, in_maintenance: 0 });
-                choice.hosts += 1;
-                choice.in_maintenance += usize::from(host.maintenance_at(services.now()).is_some());
-            }
-        }
-        Response::json(&Vec::from_iter(choices.into_values().filter(|choice| !refused.contains(&choice.selector))))
+        let services = ctx.services();
+        let HostChoicesQuery { action, q, page } = Self::query(&ctx)?;
+        let page = Page::new(&ctx, page, None)?;
+        let directory = match page.limit {
+            Some(_) => services.catalog.host_directory().await?,
+            None => Arc::new(HostDirectory::read(&*services.store).await?),
+        };
+        let usable = find_usable(&ctx, &action.unwrap_or_default(), &directory.hosts).await?;
+        let positions = Vec::from_iter(0..directory.hosts.len());
+        let groups = directory.groups.iter().map(|(name, members)| (Selector::Group(name), members.as_slice()));
+        let hosts = directory.hosts.iter().map(|host| Selector::Host(&host.name)).zip(positions.chunks(1));
+        let words = Words::parse(q.as_deref());
+        let found = Vec::from_iter(groups.chain(hosts).filter(|(selector, members)| {
+            members.iter().all(|member| usable[*member])
+                && words.as_ref().is_none_or(|words| words.are_in(&selector.to_string()))
+        }));
+        let total = found.len() as u64;
+        let now = services.now();
+        let is_maintained = |member: &&usize| directory.hosts[**member].maintenance_at(now).is_some();
+        let choices = Vec::from_iter(page.cut(found).into_iter().map(|(selector, members)| HostChoice {
+            selector: selector.to_string(),
+            hosts: members.len(),
+            in_maintenance: members.iter().filter(is_maintained).count(),
+        }));
+        Ok(count_headers(Response::json(&choices)?, total, page.limit))
     }
+}
+
+/// Returns, for each host, whether the caller's runs of an action may use it.
+async fn find_usable(ctx: &RequestContext, action: &str, hosts: &[Host]) -> Result<Vec<bool>> {
+    let teams = ctx.services().rbac.teams().await?;
+    let can_run = ctx.identity.can_use(Permission::ActionExecute)
+        && ctx.identity.grants.can_on(Permission::ActionExecute, &Target::action(action));
+    let team = teams.of_ref(action).filter(|_| can_run);
+    let is_usable = |host: &Host| match team {
+        Some(team) => host.selectors().any(|selector| team.hosts.contains(&selector.to_string())),
+        None => super::can(ctx, Permission::HostUse, host),
+    };
+    Ok(hosts.iter().map(is_usable).collect())
 }

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use api::hosts::{LoginTest, TestHost};
+use api::hosts::{Host, LastLoginTest, LoginTest, TestHost};
 use auth::{Permission, Target};
 use domain::access::rights::Requester;
 use domain::executions::show::view;
 use domain::executions::{self, Call};
+use domain::hosts::last_tests::LastTests;
 use http::StatusCode;
 use model::host::login_test::TEST_ACTION;
 use model::{Execution, Object};
@@ -17,6 +18,18 @@ use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
 
 /// Shorter than the minute after which proxies usually give up.
 const TIMEOUT: Duration = Duration::from_secs(50);
+
+/// Returns a host's latest test. The cause may describe the node's ssh configuration, so it needs the right to test.
+pub(super) fn last(ctx: &RequestContext, host: &Host, tests: &LastTests) -> Option<LastLoginTest> {
+    let test = tests.get(host)?;
+    let failure = test.failure.as_ref();
+    Some(LastLoginTest {
+        at: test.at,
+        node: test.node.clone(),
+        failed_step: failure.map(|check| check.step),
+        cause: failure.filter(|_| super::can_test(ctx, host)).map(|check| check.message.clone()),
+    })
+}
 
 impl Handler for TestHost {
     const SPEC: Spec =

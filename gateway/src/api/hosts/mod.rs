@@ -1,9 +1,11 @@
 //! Registered hosts. Only administrators change them, because a host's groups and address decide who reaches which machine.
 
 mod choices;
+mod list;
 pub(crate) mod locks;
 mod login_test;
 mod maintenance;
+mod search;
 
 use api::Empty;
 use api::hosts::{
@@ -11,6 +13,7 @@ use api::hosts::{
     ReleaseHostLock, SetHost, StartMaintenance, TestHost, TrustHostKey,
 };
 use auth::{Permission, Target};
+use domain::hosts::last_tests::LastTests;
 use domain::hosts::{self, trust};
 use domain::{DomainError, Feature, Services};
 use http::StatusCode;
@@ -19,7 +22,7 @@ use model::{Role, RoleAssignment, SshKey, Versioned};
 use store::{Query, StoreExt};
 
 use crate::api::definition_warnings::with_lines;
-use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec, count_headers, etag};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec, etag};
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
@@ -38,7 +41,9 @@ pub fn routes() -> Vec<Route> {
 }
 
 fn can(ctx: &RequestContext, permission: Permission, host: &Host) -> bool {
-    ctx.identity.can_use(permission) && ctx.identity.grants.can_on(permission, &Target::host(host))
+    let grants = &ctx.identity.grants;
+    ctx.identity.can_use(permission)
+        && (grants.can_on_all(permission) || grants.can_on(permission, &Target::host(host)))
 }
 
 fn can_test(ctx: &RequestContext, host: &Host) -> bool {
@@ -72,32 +77,20 @@ async fn access(services: &Services, host: &Host) -> Result<Vec<HostAccess>> {
     Ok(entries)
 }
 
-impl Handler for ListHosts {
-    const SPEC: Spec = Spec::new("List the hosts that the caller may view.", RouteAccess::Login);
-
-    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Host>>> {
-        let found = match Self::query(&ctx)?.group {
-            Some(group) => hosts::in_group(ctx.services(), &group).await?,
-            None => hosts::find(ctx.services(), Query::all()).await?,
-        };
-        let visible = found.into_values().filter(|host| can(&ctx, Permission::HostView, host));
-        let shown = Vec::from_iter(visible.map(|host| show(&ctx, host)));
-        Ok(count_headers(Response::json(&shown)?, shown.len() as u64, None))
-    }
-}
-
 impl Handler for GetHost {
     const SPEC: Spec = Spec::requires("Get a host, and those who may use it.", Permission::HostView).versioned();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<HostDetails>> {
         let services = ctx.services();
         let host = hosts::read(services, &self.name).await?;
+        let tests = LastTests::read(services, std::slice::from_ref(&host.doc)).await?;
         let details = HostDetails {
             access: if services.rbac.is_on() { Some(access(services, &host).await?) } else { None },
             can_maintain: can(&ctx, Permission::HostMaintain, &host)
                 && maintenance::protected(&ctx, &host).await?.is_none(),
             can_test: can_test(&ctx, &host),
             lock: locks::lock(&ctx, &host).await?,
+            last_test: login_test::last(&ctx, &host, &tests),
             host: show(&ctx, host.doc.clone()),
         };
         Response::versioned(&details, &host)

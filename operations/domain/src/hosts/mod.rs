@@ -1,6 +1,8 @@
 //! Registered hosts. Work reads the ones that it names from the store, so its cost doesn't depend on how many there are,
 //! and no node acts on a former address.
 
+pub mod directory;
+pub mod last_tests;
 pub mod lists;
 pub mod ssh_keys;
 pub mod trust;
@@ -68,7 +70,8 @@ pub async fn is_any_known(services: &Services, list: &str) -> Result<bool> {
     Ok(!named(services, names.collect()).await?.is_empty())
 }
 
-/// Changes a host with a compare-and-set, and returns it. The caller publishes a change that caches depend on.
+/// Changes a host with a compare-and-set, and returns it. A change of its rejected key is published, because lists are
+/// searched for those. The caller publishes any other change that caches depend on.
 pub async fn change(services: &Services, name: &str, edit: &(dyn Fn(&mut Host) + Sync)) -> Result<Host> {
     let mut conflicts = ConflictRetries::default();
     loop {
@@ -77,6 +80,9 @@ pub async fn change(services: &Services, name: &str, edit: &(dyn Fn(&mut Host) +
         edit(&mut changed.doc);
         batch.update(&changed);
         if changed == stored || conflicts.commit(&*services.store, batch, is_overtaken).await? {
+            if changed.rejected_key != stored.rejected_key {
+                services.publish_change::<Host>(changed.id);
+            }
             return Ok(changed.doc);
         }
     }

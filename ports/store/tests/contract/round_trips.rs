@@ -93,6 +93,7 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         name if name == model::UnconfirmedWork::COLLECTION.name => {
             json!({"hosts": {}, "locks": [fields["key"]], "check_at": time})
         }
+        name if name == model::host::login_test::LoginTestRecord::COLLECTION.name => json!({"login": id(1)}),
         name if name == model::SecondFactorUse::COLLECTION.name => json!({"failures": 1}),
         name if name == model::Role::COLLECTION.name => json!({"system": false}),
         name if name == model::RecoveryAttempt::COLLECTION.name => {

@@ -1,6 +1,6 @@
 //! Registered hosts against plain addresses, and one host among many against one among few. The two sides take turns.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use http::Method;
@@ -28,6 +28,7 @@ pub async fn run(bench: &Bench) -> Result<()> {
     let (mut few, mut many) = (start_node(bench, &sshd, FEW).await?, start_node(&other, &sshd, MANY).await?);
     let to_plain = against_plain(&sshd, &mut many.1).await?;
     let to_few = against_few([&mut few, &mut many]).await?;
+    first_pages([&mut few, &mut many]).await?;
     ensure!(to_plain <= MAX_RATIO_TO_PLAIN, "registered hosts took more than {MAX_RATIO_TO_PLAIN} times as long");
     ensure!(to_few <= MAX_RATIO_TO_FEW, "a host among {MANY} cost more than {MAX_RATIO_TO_FEW} times as much");
     Ok(())
@@ -90,4 +91,21 @@ async fn against_few(nodes: [&mut (Server, Client); 2]) -> Result<f64> {
     let (time, cpu) = (many.0 / few.0, many.1 / few.1);
     println!("one host among {MANY} against one among {FEW}: {time:.2} times the time, {cpu:.2} times the node's CPU");
     Ok(time.max(cpu))
+}
+
+/// Prints the median time of a first page that both nodes can fill.
+async fn first_pages(mut nodes: [&mut (Server, Client); 2]) -> Result<()> {
+    for list in ["hosts", "host_choices"] {
+        let mut times = [Samples::default(), Samples::default()];
+        for _ in 0..SINGLE_ROUNDS {
+            for (node, times) in nodes.iter_mut().zip(&mut times) {
+                let start = Instant::now();
+                node.1.call(Method::GET, &format!("/api/v1/{list}?limit={FEW}"), "").await?;
+                times.add(start.elapsed());
+            }
+        }
+        let [few, many] = times.map(|mut times| times.percentile(50.0));
+        println!("first page of {list}: {many:.1?} among {MANY} hosts, {few:.1?} among {FEW}");
+    }
+    Ok(())
 }

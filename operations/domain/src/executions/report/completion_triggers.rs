@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::execution::Purpose;
 use model::execution::remote_work::{HOSTS_FIELD, with_warning};
+use model::host::login_test::TEST_ACTION;
 use model::{Execution, Id, Json, JsonMap, Object, ResultValue, Status, Timestamp, TriggerInstance, texts};
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
@@ -20,6 +21,7 @@ use crate::executions::show::failure::{Failure, MAX_CAUSE_CHARS};
 use crate::executions::show::view;
 use crate::rendering::token_keys::with_token_keys;
 use crate::rendering::{render_for, render_limited};
+use crate::routes::audience::rule_of;
 use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER, pending_instance};
 use crate::{DomainError, Feature, Result, Services};
 
@@ -64,6 +66,10 @@ pub(crate) async fn action_trigger(services: &Services, execution: &Execution) -
 pub(crate) async fn reports_failure(services: &Services, execution: &Execution, status: Status) -> Result<bool> {
     // The request or execution that needed the choices reports their failure.
     if execution.context.server.choices_for.is_present() {
+        return Ok(false);
+    }
+    // Whoever tests a login by hand sees the outcome, and a failure is a normal part of setting up a host.
+    if execution.action == TEST_ACTION && rule_of(execution).is_none() {
         return Ok(false);
     }
     let may_hide_failure = status == Status::Canceled

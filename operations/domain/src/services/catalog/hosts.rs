@@ -1,4 +1,4 @@
-//! The little that work without selectors has to know about registered hosts.
+//! The little that work without selectors has to know about registered hosts, and the directory for lists.
 
 use std::sync::Arc;
 
@@ -6,6 +6,7 @@ use model::{Host, Resource as _};
 use store::{Query, StoreError, StoreExt};
 
 use super::Catalog;
+use crate::hosts::directory::HostDirectory;
 
 #[derive(Debug, Default)]
 pub struct HostSummary {
@@ -30,5 +31,11 @@ impl Catalog {
         };
         let summary = if self.may_be_stale() { load().await? } else { self.caches.hosts.get("", load()).await? };
         Ok(summary.unwrap_or_default())
+    }
+
+    /// Returns all hosts. Their trusted keys may be out of date.
+    pub async fn host_directory(&self) -> Result<Arc<HostDirectory>, StoreError> {
+        let load = async { Ok(Some(Arc::new(HostDirectory::read(&*self.store).await?))) };
+        Ok(self.caches.host_directory.get("", load).await?.unwrap_or_default())
     }
 }

@@ -335,7 +335,7 @@ impl Catalog {
             let name = collection.name;
             // Other entries are cheap to read again, and dropping them frees memory.
             let count =
-                self.store.change_count(collection).filter(|_| version::RULES.iter().any(|kept| kept.name == name));
+                self.store.change_count(collection).filter(|_| version::COSTLY.iter().any(|kept| kept.name == name));
             if count.is_none_or(|count| known.insert(name, count) != Some(count)) {
                 self.caches.forget(name);
             }

@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 
 use super::cache::{Cache, Snapshots};
 use super::{Plan, TriggersByUrl};
+use crate::hosts::directory::HostDirectory;
 use crate::rules::flow_control::brakes::Brakes;
 
 const CONTENT: &[&Collection] = &[
@@ -29,7 +30,10 @@ const CONTENT: &[&Collection] = &[
     RunnerType::COLLECTION,
     WebhookSettings::COLLECTION,
 ];
-pub(super) const RULES: &[&Collection] = &[Rule::COLLECTION, Trigger::COLLECTION, TriggerType::COLLECTION];
+const RULES: &[&Collection] = &[Rule::COLLECTION, Trigger::COLLECTION, TriggerType::COLLECTION];
+/// Collections whose entries take long to read again.
+pub(super) const COSTLY: &[&Collection] =
+    &[Rule::COLLECTION, Trigger::COLLECTION, TriggerType::COLLECTION, model::Host::COLLECTION];
 const BRAKES: &[&Collection] = &[Rule::COLLECTION, RuleMute::COLLECTION, RuleBreaker::COLLECTION];
 
 #[derive(Debug, Default)]
@@ -71,6 +75,7 @@ pub(super) struct Caches {
     rules: Mutex<Arc<Rules>>,
     pub brakes: Cache<Arc<Brakes>>,
     pub hosts: Cache<Arc<super::hosts::HostSummary>>,
+    pub host_directory: Cache<Arc<HostDirectory>>,
     pub snapshots: Snapshots,
 }
 
@@ -90,6 +95,7 @@ impl Caches {
         let _rules = affects(RULES).then(|| std::mem::take(&mut *self.rules.lock()));
         self.brakes.clear_if(affects(BRAKES));
         self.hosts.clear_if(affects(&[model::Host::COLLECTION]));
+        self.host_directory.clear_if(affects(&[model::Host::COLLECTION]));
         self.snapshots.clear_if(changed == ResourceSnapshot::COLLECTION.name);
     }
 }

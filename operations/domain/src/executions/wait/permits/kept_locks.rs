@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use model::{Execution, Id, Key, Permit, Resource, Status, UnconfirmedWork};
 use store::{Condition, Query, StoreExt};
 
-use super::host_locks::{is_host_key, lock_of};
+use super::host_locks::{KEY_PREFIX, is_host_key, lock_of};
 use super::unconfirmed;
 use crate::executions::StoredExecution;
 use crate::executions::record::unfinished::{self, PAGE_SIZE};
@@ -72,6 +72,35 @@ pub async fn explain(services: &Services, key: &str) -> Result<Option<(Permit, O
         None => None,
     };
     Ok(Some((permit.doc, task.map(KeptLock::RunningTask))))
+}
+
+/// Returns all keys for which [`explain`] has a reason. Only holders that are completed cost queries of their own.
+pub async fn kept_keys(services: &Services) -> Result<BTreeSet<String>> {
+    let of_hosts = Query::filter(Condition::Prefix("key", KEY_PREFIX.to_owned()));
+    let permits = services.store.find_all::<Permit>(&of_hosts).await?;
+    if permits.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+    let work = services.store.find_all::<UnconfirmedWork>(&Query::all()).await?;
+    let unconfirmed = BTreeSet::from_iter(work.iter().flat_map(|work| &work.locks));
+    let mut kept = BTreeSet::new();
+    let mut holders = BTreeSet::new();
+    for permit in &permits {
+        if unconfirmed.contains(&permit.key) {
+            kept.insert(permit.key.clone());
+        } else {
+            holders.insert(permit.execution);
+        }
+    }
+    for page in Vec::from_iter(holders).chunks(PAGE_SIZE) {
+        let completed = Query::filter(Condition::IdIn(page.to_vec())).and(Condition::Present("end_timestamp"));
+        for holder in Box::pin(services.store.find_all::<Execution>(&completed)).await? {
+            if holder.status.is_completed() && running_task(services, &holder).await?.is_some() {
+                kept.extend(holder.permits.iter().map(|permit| permit.key.clone()));
+            }
+        }
+    }
+    Ok(kept)
 }
 
 /// Returns the execution that has kept a permit beyond its completion.
