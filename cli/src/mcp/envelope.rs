@@ -140,7 +140,7 @@ mod tests {
             (r#"{"method": "m", "id": 12"#, Some(Value::Null)),
             (r#"{"method": "m", "id": [7]}"#, Some(Value::Null)),
             (r#"[{"id": 7, "method": "m"}]"#, Some(Value::Null)),
-            (&long, Some(Value::Null)),
+            (long.as_str(), Some(Value::Null)),
             ("}} not JSON", Some(Value::Null)),
             (r#"{"method": "m", "params": {"id": 8}, "a": "id"}"#, None),
             (r#"{"id": 7, "error": 1}"#, None),

@@ -8,6 +8,7 @@ mod common;
 mod crash_guard;
 mod executions;
 mod flow_control;
+mod hosts;
 mod jobs;
 mod leases;
 mod redundancy;
