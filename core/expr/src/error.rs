@@ -30,8 +30,8 @@ pub enum RenderError {
 impl From<RawEvalError> for RenderError {
     fn from(error: RawEvalError) -> Self {
         match error {
-            RawEvalError::Raised { class: SYNTAX_ERROR, text } => Self::Syntax(text),
-            RawEvalError::Raised { class: LIMIT_ERROR, text } => Self::Limit(text),
+            RawEvalError::Raised { class: SYNTAX_ERROR, text, .. } => Self::Syntax(text),
+            RawEvalError::Raised { class: LIMIT_ERROR, text, .. } => Self::Limit(text),
             other => Self::Template(other.into_text()),
         }
     }
@@ -53,14 +53,41 @@ pub enum ParamError {
 pub struct EvalError {
     pub class: &'static str,
     pub message: String,
+    /// Set if a template has failed, as opposed to a check of its value.
+    pub template: Option<Box<FailedTemplate>>,
+}
+
+/// A text with expressions, and the place in it at which its evaluation has failed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FailedTemplate {
+    pub text: String,
+    pub lines_before: usize,
+}
+
+impl EvalError {
+    pub fn new(class: &'static str, message: impl Into<String>) -> Self {
+        Self { class, message: message.into(), template: None }
+    }
+
+    pub(crate) fn at(self, text: &str, lines_before: usize) -> Self {
+        Self { template: Some(Box::new(FailedTemplate { text: text.to_owned(), lines_before })), ..self }
+    }
+
+    /// Places the error of a part in the whole text. A part that the text has only computed counts as its start.
+    pub(crate) fn within(self, text: &str) -> Self {
+        let lines_before =
+            |part: &FailedTemplate| Some(text[..text.find(&part.text)?].matches('\n').count() + part.lines_before);
+        let lines_before = self.template.as_deref().and_then(lines_before).unwrap_or_default();
+        self.at(text, lines_before)
+    }
 }
 
 /// Error inside an expression, before the message names the expression.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub(crate) enum RawEvalError {
-    /// Class and text of the exception that Orquesta raises.
+    /// Class and text of the exception that Orquesta raises, and for Jinja its line in the template, from 1.
     #[error("{class}: {text}")]
-    Raised { class: &'static str, text: String },
+    Raised { class: &'static str, text: String, line: Option<usize> },
     /// A key that a mapping doesn't have.
     #[error("{0}")]
     Key(String),
@@ -74,7 +101,22 @@ pub(crate) enum RawEvalError {
 
 impl RawEvalError {
     pub(crate) fn new(class: &'static str, text: impl Into<String>) -> Self {
-        Self::Raised { class, text: text.into() }
+        Self::Raised { class, text: text.into(), line: None }
+    }
+
+    pub(crate) fn at_line(self, line: Option<usize>) -> Self {
+        match self {
+            Self::Raised { class, text, .. } => Self::Raised { class, text, line },
+            other => other,
+        }
+    }
+
+    /// Returns the number of the template's lines before the error, if it is known.
+    pub(crate) fn lines_before(&self) -> Option<usize> {
+        match self {
+            Self::Raised { line, .. } => line.map(|line| line.saturating_sub(1)),
+            _ => None,
+        }
     }
 
     /// Creates the error for an evaluation beyond a limit, which `what` names.
@@ -97,7 +139,7 @@ impl RawEvalError {
 
 impl From<LimitExceeded> for EvalError {
     fn from(limit: LimitExceeded) -> Self {
-        Self { class: LIMIT_ERROR, message: RawEvalError::from(limit).into_text() }
+        Self::new(LIMIT_ERROR, RawEvalError::from(limit).into_text())
     }
 }
 

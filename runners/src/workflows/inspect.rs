@@ -50,7 +50,7 @@ impl InspectedDefinition {
             Source::Orquesta(written) | Source::Chain(written) | Source::Mistral(written) => {
                 let document = Document::from_value(written)?;
                 let faults = inspect(&document, &GIVEN).into_iter().map(shown).collect();
-                (document, None, faults)
+                (document.with_lines(text), None, faults)
             }
         };
         let size = document.as_json().len();

@@ -110,7 +110,7 @@ fn check(case: &Value) -> Result<(), String> {
     match (evaluate(&case["expr"], &scope), case.get("error").and_then(Value::as_str)) {
         (Ok(found), None) if same(&found, &case["expected"]) => Ok(()),
         (Ok(found), _) => Err(format!("{found} expected {} {}", case["expected"], case["error_message"])),
-        (Err(EvalError { class, message }), Some(expected)) if class == expected => {
+        (Err(EvalError { class, message, .. }), Some(expected)) if class == expected => {
             let wanted = case["error_message"].as_str().unwrap_or_default();
             if inner_class(wanted) == inner_class(&message) {
                 if std::env::var_os("SHOW_WORDING").is_some() && wanted != message {

@@ -199,7 +199,7 @@ impl Compiled {
             if must_repeat {
                 continue;
             }
-            let value = result.map_err(|error| errors::explain(&error, self.env, &root))?;
+            let value = result.map_err(|error| errors::explain(&error, self.env, &root).at_line(error.line()))?;
             if value.as_str().is_some_and(|text| text.len() > MAX_OUTPUT_MIB << 20) {
                 return Err(RawEvalError::limit(format_args!("the rendered text is longer than {MAX_OUTPUT_MIB} MiB")));
             }

@@ -20,7 +20,7 @@ use model::origin::{Marks, Origin, Origins};
 use model::{Json, JsonMap, Object};
 use serde_json::Value;
 
-pub use crate::error::EvalError;
+pub use crate::error::{EvalError, FailedTemplate};
 pub use crate::variables::Variables;
 pub use inspection::{InvalidExpression, Variable, calls, each_text, function_names, validate, variables};
 pub use model::execution::{TemplateFragment, UntrustedData};
@@ -189,7 +189,7 @@ pub fn evaluate_list(value: &Value, scope: &Scope<'_>) -> Result<Option<Traced<V
         }
         Value::Null if scope.is_steps() => {
             let message = "for_each has no value. To skip the step in that case, add \"or []\".".to_owned();
-            return Err(EvalError { class: "TypeError", message });
+            return Err(EvalError::new("TypeError", message));
         }
         _ => None,
     })

@@ -124,7 +124,7 @@ pub(super) fn evaluate(
         is_untrusted: Cell::new(false),
         marks: RefCell::default(),
     };
-    let value = evaluation.text(text, 0)?;
+    let value = evaluation.text(text, 0).map_err(|error| error.within(text))?;
     let mut marks = evaluation.marks.into_inner();
     if let Some(marked) = marked {
         marks.extend(Template::parse(text, Syntax::Workflow).trace(super::examined(&value.value).as_deref(), marked));
@@ -378,6 +378,7 @@ impl Evaluation<'_> {
             Language::Yaql => "YaqlEvaluationException",
         };
         move |error| {
+            let lines_before = error.lines_before().unwrap_or_default();
             let message = match error {
                 error if self.scope.is_mistral() => {
                     let language = if self.language == Language::Yaql { "YAQL" } else { "Jinja" };
@@ -389,13 +390,13 @@ impl Evaluation<'_> {
                     format!("Unable to resolve key '{key}' in expression '{expression}' from context.")
                 }
                 RawEvalError::Unresolved(names) => format!("There are unresolved variables: {names}"),
-                RawEvalError::Raised { class, text } => {
+                RawEvalError::Raised { class, text, .. } => {
                     // Orquesta strips quotes for YAQL only.
                     let text = if self.language == Language::Yaql { text.trim_matches('\'') } else { text.as_str() };
                     format!("Unable to evaluate expression '{expression}'. {class}: {text}")
                 }
             };
-            EvalError { class, message }
+            EvalError::new(class, message).at(expression, lines_before)
         }
     }
 }

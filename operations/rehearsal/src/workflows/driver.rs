@@ -267,7 +267,7 @@ impl Driver<'_> {
     fn apply(&mut self, task: &Arc<str>, route: u32, event: TaskEvent) {
         let conductor = &mut self.rehearsal.conductor;
         if let Err(error) = conductor.task_event(task, route, event, self.env) {
-            conductor.fail_with(ErrorEntry::new(error.to_string()).of_task(task, Some(route)));
+            conductor.fail_after_event(task, route, &error);
         }
     }
 }

@@ -283,6 +283,11 @@ pub struct ErrorEntry {
     /// Set for errors of the cleanup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cleanup: Option<CleanupSection>,
+    /// For an expression's error: the path of the workflow in its pack. A draft has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub line: Option<usize>,
 }
 
 impl ErrorEntry {

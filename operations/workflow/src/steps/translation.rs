@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use super::{Body, NESTED_ACTION, SCRIPT_ACTION, Step, StepAction, StepRequest, Steps};
 use crate::orquesta::Document;
+use crate::orquesta::spec::{PartLines, SourceLines};
 
 /// The field `from_steps` of a translated definition. The inspection keeps it out of those that people write.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +52,10 @@ impl Steps {
         let translator = Translator { file: self, outline: Outline::new(text) };
         let tasks = Object::from_iter(self.lists().flat_map(|(_, steps)| translator.tasks(steps, None)));
         let output = Vec::from_iter(self.output.iter().map(|(name, value)| json!({ name: value })));
+        let mut lines = translator.lines(self.lists().flat_map(|(_, steps)| steps));
+        lines.rest.add(&translator.outline, "output", &self.output.clone().into());
         let mut root = json!({
+            SourceLines::FIELD: lines,
             StepsOrigin::FIELD: StepsOrigin { host_lists: self.host_lists.clone(), ..StepsOrigin::default() },
             "input": self.parameters,
             "timeout": self.timeout.map(seconds),
@@ -108,6 +112,17 @@ impl Translator<'_> {
         steps.iter().enumerate().map(task).collect()
     }
 
+    fn lines<'s>(&self, steps: impl IntoIterator<Item = &'s Step>) -> SourceLines {
+        let of_step = |step: &Step| {
+            let mut lines = PartLines::of_task(&self.outline, &step.path);
+            for (key, value) in step.controls().chain(step.inputs()) {
+                lines.add(&self.outline, &format!("{}.{key}", step.path), value);
+            }
+            (step.name.clone(), lines)
+        };
+        SourceLines { tasks: steps.into_iter().map(of_step).collect(), ..SourceLines::default() }
+    }
+
     fn task(&self, step: &Step, limit: Option<Duration>) -> Value {
         let (name, input, action) = match &step.body {
             Body::Run { fields, .. } => (SCRIPT_ACTION, fields.clone().into(), script_action(step)),
@@ -115,7 +130,11 @@ impl Translator<'_> {
             Body::Steps(nested) => {
                 let origin =
                     StepsOrigin { is_nested: true, host_lists: self.file.host_lists.clone(), ..StepsOrigin::default() };
-                let definition = json!({StepsOrigin::FIELD: origin, "tasks": self.tasks(nested, step.timeout)});
+                let definition = json!({
+                    SourceLines::FIELD: self.lines(nested),
+                    StepsOrigin::FIELD: origin,
+                    "tasks": self.tasks(nested, step.timeout),
+                });
                 (
                     NESTED_ACTION,
                     self.outer_values(step),

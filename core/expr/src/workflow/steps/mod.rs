@@ -97,14 +97,23 @@ pub(super) fn evaluate(
         Traced { value, origin: Origin { is_untrusted: true, marks: marks.unwrap_or_default() } }
     };
     value.map(trace).map_err(|error| {
+        let lines_before = error.lines_before().filter(|_| single_expression(text).is_none());
         let reason = match error {
             RawEvalError::Unresolved(_) => "it has no value".to_owned(),
             other => other.into_text(),
         };
-        let message =
-            format!("Can't evaluate \"{}\": {}.{}", written.trim(), reason.trim_end_matches('.'), advice(text, scope));
-        EvalError { class: "TemplateError", message }
+        let quoted = quotation(written, lines_before);
+        let message = format!("Can't evaluate \"{quoted}\": {}.{}", reason.trim_end_matches('.'), advice(text, scope));
+        EvalError::new("TemplateError", message).at(written, lines_before.unwrap_or_default())
     })
+}
+
+/// Returns the line of a template that has failed, or else all of its lines as one.
+fn quotation(template: &str, lines_before: Option<usize>) -> String {
+    match lines_before.and_then(|count| template.lines().nth(count)).filter(|line| !line.trim().is_empty()) {
+        Some(line) => line.trim().to_owned(),
+        None => Vec::from_iter(template.trim().lines().map(str::trim)).join(" "),
+    }
 }
 
 /// Names a step that the template reads, although it hasn't run.

@@ -100,7 +100,7 @@ impl OrquestaInstance {
     /// Passes an event of a task to the conductor. An error fails the workflow.
     pub(super) fn event(&mut self, task: &str, route: u32, event: TaskEvent, env: Env<'_>) {
         if let Err(error) = self.conductor.task_event(task, route, event, env) {
-            self.conductor.fail_with(ErrorEntry::new(error.to_string()).of_task(&task.into(), Some(route)));
+            self.conductor.fail_after_event(&task.into(), route, &error);
         }
     }
 }

@@ -78,7 +78,7 @@ impl Conductor {
             }
         }
         for failure in failures {
-            conductor.log(ErrorEntry::new(failure.to_string()));
+            conductor.log(conductor.error_entry(&failure, None));
             conductor.state.status = Status::Failed;
         }
         conductor

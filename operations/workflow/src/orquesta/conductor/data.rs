@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::base::{ConductError, Conductor, Env, Result};
 use super::outcome::Outcome;
 use crate::orquesta::spec::quantities::Expected;
-use crate::orquesta::{Context, ErrorEntry, Status, TaskState};
+use crate::orquesta::{Context, Status, TaskState};
 
 /// Changes data before expressions can read them.
 type Mask<'a> = &'a dyn Fn(Value) -> Value;
@@ -96,7 +96,7 @@ impl Conductor {
                 // It may read a step that the failure has prevented.
                 Err(_) if is_incomplete => {}
                 Err(error) => {
-                    self.log(ErrorEntry::new(error.to_string()));
+                    self.log(self.error_entry(&error, None));
                     if !matches!(self.state.status, Status::Timeout | Status::Abandoned | Status::Canceled) {
                         self.fail();
                     }
@@ -219,7 +219,7 @@ impl Tasks for Conductor {
 
 /// Datastore of the past, which nobody has kept.
 #[derive(Debug)]
-struct PastKeys;
+pub(crate) struct PastKeys;
 
 impl KeySource for PastKeys {
     fn get(&self, _: &KeyRequest) -> KeyLookup {
@@ -244,7 +244,7 @@ pub(super) fn quantity<T>(
     read: fn(&Value) -> Result<T, Expected>,
 ) -> Result<Option<T>, EvalError> {
     let value = written.map(|written| evaluate(written, scope)).transpose()?.filter(|value| !value.is_null());
-    let invalid = |expected| EvalError { class: "ValueError", message: format!("{field} must be {expected}.") };
+    let invalid = |expected| EvalError::new("ValueError", format!("{field} must be {expected}."));
     value.as_ref().map(read).transpose().map_err(invalid)
 }
 

@@ -88,7 +88,7 @@ impl Conductor {
         self.wake(task, route);
         self.set_task_status(seq, Status::Running);
         if let Err(error) = self.task_event(task, route, TaskEvent::new(None, Status::Timeout, result), env) {
-            self.fail_with(ErrorEntry::new(error.to_string()).of_task(task, Some(route)));
+            self.fail_after_event(task, route, &error);
         }
     }
 

@@ -9,6 +9,7 @@ mod batches;
 mod cleanup;
 mod data;
 mod deadlines;
+mod error_places;
 mod events;
 mod index;
 mod item_marks;
@@ -24,6 +25,7 @@ mod transitions;
 mod waits;
 
 pub use base::{ConductError, Conductor, Env, Program};
+pub(crate) use data::PastKeys;
 pub use deadlines::Expired;
 pub use events::TaskEvent;
 pub use index::Delta;

@@ -8,7 +8,6 @@ use expr::workflow::{
 };
 use model::Json;
 use model::origin::Origins;
-use model::resource::Object;
 use pycompat::type_name;
 use serde_json::Value;
 
@@ -18,7 +17,7 @@ use super::data::quantity;
 use super::index::RenderedItems;
 use super::item_marks::ItemMarks;
 use crate::orquesta::spec::quantities::{self, Batches, ItemCount};
-use crate::orquesta::{Context, ErrorEntry, Items, StagedTask, Status, Task, WithItems};
+use crate::orquesta::{Context, Items, StagedTask, Status, Task, WithItems};
 
 type Result<T, E = EvalError> = std::result::Result<T, E>;
 
@@ -59,7 +58,7 @@ impl Conductor {
             return Vec::new();
         }
         if schedulable && let Err(failure) = self.set_workflow_deadline(env) {
-            self.fail_with(ErrorEntry::new(failure.to_string()));
+            self.fail_with(self.error_entry(&failure, None));
             return Vec::new();
         }
         let mut requests = Vec::new();
@@ -73,7 +72,7 @@ impl Conductor {
                 Ok(request) => requests.extend(request),
                 Err(failure) => {
                     faulty = true;
-                    self.log(ErrorEntry::new(failure.to_string()).of_task(&id, Some(route)));
+                    self.log(self.error_entry(&failure, Some(&id)).of_task(&id, Some(route)));
                 }
             }
         }
@@ -192,7 +191,7 @@ impl Conductor {
         if chosen.last().is_some_and(|item| *item >= now) {
             // The list was evaluated again after the workflow was loaded, and it may depend on the datastore.
             let message = format!("The list of items has {now} entries, but had {before} when the task started.");
-            return Err(EvalError { class: "ValueError", message });
+            return Err(EvalError::new("ValueError", message));
         }
         let actions = chosen.into_iter().filter_map(|item| rendered.actions.get(item).cloned());
         Ok(Some(TaskRequest {
@@ -260,7 +259,7 @@ impl Conductor {
         let outer_values = self.outer_values(task);
         let written = outer_values.as_ref().map_or(&task.input, |outer| &outer.own_input);
         for (number, element) in (0_u32..).zip(values) {
-            let item = item_of(names, element);
+            let item = if task.step.is_some() { element.clone() } else { with.item_of(element) };
             let scope = Scope { ctx: &*with_records, item: Some(&item), ..scope };
             let action = action_of(task, &scope)?;
             let marks = item_marks.of_item(number as usize, element, names);
@@ -277,17 +276,6 @@ impl Conductor {
         let ctx = if outer_values.is_some() { with_records } else { ctx.clone() };
         budget::charge(ctx.get(Scope::RECORDS).map_or(0, Json::footprint))?;
         Ok(RenderedItems { ctx, delay, actions, outer_values, concurrency, batches, max_failures })
-    }
-}
-
-/// Returns the value of `item()`. With names before `in`, the parts of a list element are mapped to the names, and a
-/// single name is also mapped to any other element. Without names, it is the element itself.
-fn item_of(names: &[String], element: &Value) -> Value {
-    match (names, element) {
-        ([], element) => element.clone(),
-        (names, Value::Array(parts)) => Value::Object(names.iter().cloned().zip(parts.iter().cloned()).collect()),
-        ([name], element) => Value::Object(Object::from_iter([(name.clone(), element.clone())])),
-        (_, element) => element.clone(),
     }
 }
 
@@ -332,5 +320,5 @@ fn concurrency_of(with: &WithItems, scope: &Scope<'_>) -> Result<Option<i64>> {
 }
 
 fn type_error(message: impl Into<String>) -> EvalError {
-    EvalError { class: "TypeError", message: message.into() }
+    EvalError::new("TypeError", message)
 }

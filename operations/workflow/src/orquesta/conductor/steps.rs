@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::base::{Conductor, Env};
 use super::outcome::Outcome;
 use super::outer_values::{self, OuterValues};
-use crate::orquesta::{Context, ErrorEntry, Items, Status, Task, TaskState};
+use crate::orquesta::{Context, Items, Status, Task, TaskState};
 use crate::steps::{StepAction, StepRequest, StepTask};
 
 /// The variable of the context that has all inputs, whose names could collide with its others.
@@ -52,7 +52,7 @@ impl Conductor {
                 "\"if\" must be true or false, not {}. Compare the value, as in x != ''.",
                 pycompat::type_name(&value)
             );
-            return Err(EvalError { class: "TypeError", message });
+            return Err(EvalError::new("TypeError", message));
         };
         self.state.staged.entry(number).and_modify(|staged| staged.is_skipped = !runs);
         Ok(!runs)
@@ -80,7 +80,7 @@ impl Conductor {
             KeyLookup::Refused(reason) => reason,
             KeyLookup::Absent | KeyLookup::Unknown => "The hosts can't be selected.".to_owned(),
         };
-        Err(EvalError { class: "ValueError", message })
+        Err(EvalError::new("ValueError", message))
     }
 
     /// Stores a step's items for its `results`. The list may depend on the datastore, so only the items that have started
@@ -118,15 +118,6 @@ impl Conductor {
 
     pub(super) fn outer_values(&self, task: &Task) -> Option<OuterValues> {
         OuterValues::of(task, self.program.definition.steps.as_ref()?.has_sparse_lists)
-    }
-
-    /// Puts the file and line of its step before an error.
-    pub(super) fn locate(&self, entry: &mut ErrorEntry) {
-        // The failures of executions have no route.
-        let step = entry.task_id.as_ref().filter(|_| entry.route.is_some()).and_then(|task| self.step(task));
-        if let (Some(step), Some(origin)) = (step, &self.program.definition.steps) {
-            entry.message = format!("{}:{}: {}", origin.file.as_deref().unwrap_or("draft"), step.line, entry.message);
-        }
     }
 
     fn input(&self, name: &str) -> Option<Json> {

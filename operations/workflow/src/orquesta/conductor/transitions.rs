@@ -9,7 +9,7 @@ use super::super::machines::task::Command;
 use super::base::{Conductor, Env};
 use super::data;
 use super::index::{self, TaskRoute};
-use crate::orquesta::{Context, Edge, ErrorEntry, ListId, StagedTask, Status};
+use crate::orquesta::{Context, Edge, ListId, StagedTask, Status};
 
 impl Conductor {
     /// Evaluates all transitions of an instance and stages their targets. Returns the engine commands to run.
@@ -174,7 +174,7 @@ impl Conductor {
 
     fn log_transition(&mut self, error: &EvalError, place: TaskRoute, edge: &Edge) {
         let name = self.program.graph.get(place.0).name.clone();
-        let mut entry = ErrorEntry::new(error.to_string()).of_task(&name, Some(place.1));
+        let mut entry = self.error_entry(error, Some(&name)).of_task(&name, Some(place.1));
         entry.task_transition_id = Some(edge.id.clone());
         self.log(entry);
     }

@@ -6,6 +6,7 @@ use model::resource::Object;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::SourceLines;
 use super::load::{Document, RETRIES_ONLY_FAILED};
 use super::quantities;
 use crate::steps::{StepTask, StepsOrigin};
@@ -23,6 +24,8 @@ pub struct Definition {
     pub cleanup: BTreeMap<CleanupSection, Vec<String>>,
     pub cleanup_timeout: Option<Value>,
     pub steps: Option<StepsOrigin>,
+    /// Empty if a release before 0.6.0 has stored the definition.
+    pub lines: SourceLines,
 }
 
 /// Group of tasks that run after the main tasks, in the order in which the groups run.
@@ -87,6 +90,19 @@ pub struct WithItems {
     pub retries_only_failed: bool,
 }
 
+impl WithItems {
+    /// Returns the value of `item()`. With names before `in`, the parts of a list element are mapped to the names, and a
+    /// single name is also mapped to any other element. Without names, it is the element itself.
+    pub fn item_of(&self, element: &Value) -> Value {
+        match (self.names.as_slice(), element) {
+            ([], element) => element.clone(),
+            (names, Value::Array(parts)) => Value::Object(names.iter().cloned().zip(parts.iter().cloned()).collect()),
+            ([name], element) => Value::Object(Object::from_iter([(name.clone(), element.clone())])),
+            (_, element) => element.clone(),
+        }
+    }
+}
+
 /// Number of preceding tasks that a task waits for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Join {
@@ -133,6 +149,10 @@ impl Definition {
                 .collect(),
             cleanup_timeout: given(root, "cleanup_timeout"),
             steps: root.get(StepsOrigin::FIELD).and_then(|origin| StepsOrigin::deserialize(origin).ok()),
+            lines: root
+                .get(SourceLines::FIELD)
+                .and_then(|lines| SourceLines::deserialize(lines).ok())
+                .unwrap_or_default(),
         }
     }
 

@@ -4,8 +4,10 @@ use std::sync::{Arc, OnceLock};
 
 use model::PackBehavior;
 use model::resource::Object;
+use pycompat::yaml::Outline;
 use serde_json::Value;
 
+use super::SourceLines;
 use super::inline::{split_action, split_pairs};
 use crate::steps::StepsOrigin;
 
@@ -78,25 +80,35 @@ impl Document {
         Self { root: Arc::new(root), json: Arc::default() }
     }
 
-    /// Records the path in its pack of a definition that was translated from steps.
+    /// Records the lines of the templates in an inspected definition that was loaded from `text`.
+    #[must_use]
+    pub fn with_lines(self, text: &str) -> Self {
+        let lines = SourceLines::of_orquesta(&self.root, &Outline::new(text));
+        let mut root = Arc::unwrap_or_clone(self.root);
+        root.insert(SourceLines::FIELD.to_owned(), serde_json::json!(lines));
+        Self::from_expanded(root)
+    }
+
+    /// Records the path of a definition in its pack.
     #[must_use]
     pub fn with_file(self, file: &str) -> Self {
-        self.with_origin("file", file.into())
+        self.with_member(StepsOrigin::FIELD, "file", file.into()).with_member(SourceLines::FIELD, "file", file.into())
     }
 
     /// Sets [`StepsOrigin::has_sparse_lists`] in a definition that was translated from steps.
     #[must_use]
     pub fn with_sparse_lists(self) -> Self {
-        self.with_origin("has_sparse_lists", true.into())
+        self.with_member(StepsOrigin::FIELD, "has_sparse_lists", true.into())
     }
 
-    fn with_origin(self, field: &str, value: Value) -> Self {
-        if !self.root.contains_key(StepsOrigin::FIELD) {
+    /// Sets a member of a field, if the definition has that field.
+    fn with_member(self, field: &str, member: &str, value: Value) -> Self {
+        if !self.root.contains_key(field) {
             return self;
         }
         let mut root = Arc::unwrap_or_clone(self.root);
-        if let Some(Value::Object(origin)) = root.get_mut(StepsOrigin::FIELD) {
-            origin.insert(field.to_owned(), value);
+        if let Some(Value::Object(members)) = root.get_mut(field) {
+            members.insert(member.to_owned(), value);
         }
         Self::from_expanded(root)
     }

@@ -5,11 +5,13 @@
 
 mod definition;
 mod inline;
+mod lines;
 mod load;
 pub mod quantities;
 
 pub use definition::{Assignment, CleanupSection, Definition, Join, Retry, Task, Transition, WithItems};
 pub use inline::{Misread, Pair, misread_pairs, split_action, split_pairs};
+pub use lines::{PartLines, SourceLines};
 pub use load::{Document, LoadError};
 pub use quantities::delay as delay_seconds;
 
