@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use api::executions::{Execution as ShownExecution, ExecutionEntry, ExecutionParameters, ExecutionRow, ExecutionTask};
 use domain::executions::show::abridged::without_escapes;
+use domain::executions::show::failure::Failure;
 use domain::executions::show::fault;
 use domain::executions::show::view::{self, ViewOptions};
 use domain::executions::wait::approval;
 use domain::{DomainError, Services};
-use model::{Execution, Object, Versioned};
+use model::host::selector::Selector;
+use model::{Action, Execution, Object, Versioned};
 use serde_json::Value;
 
 use crate::http::{List, RequestContext, Response, Result, View};
@@ -32,20 +34,27 @@ pub async fn list(ctx: RequestContext, list: List) -> Result<Response<Vec<Execut
 }
 
 pub async fn read(services: &Services, execution: &Execution) -> Result<ExecutionRow, DomainError> {
-    Ok(of(execution, &attributes(services, execution).await?))
+    let cause =
+        if has_summary(execution) { Some(Box::pin(Failure::read(services, execution)).await?.cause) } else { None };
+    Ok(of(execution, &attributes(services, execution).await?, cause))
 }
 
 /// Returns those attributes of an execution that its row is made from, with secrets masked.
 async fn attributes(services: &Services, execution: &Execution) -> Result<ShownExecution, DomainError> {
-    let is_failed = execution.status.is_failed();
-    let with_blobs = is_failed && execution.result_size <= MAX_RESULT_BYTES;
+    let needs_result = execution.status.is_failed() && !has_summary(execution);
+    let with_blobs = needs_result && execution.result_size <= MAX_RESULT_BYTES;
     let options = ViewOptions { show_secrets: false, with_blobs, without_children: true, fresh: false };
-    let wants = |name: &str| name == "rule" || name == "result" && is_failed;
+    let wants = |name: &str| name == "rule" || name == "result" && needs_result;
     let parameters = Some(view::abridged_parameters(services, execution).await?);
     Ok(ShownExecution { parameters, ..view::execution_parts(services, execution, options, &wants).await? })
 }
 
-fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {
+fn has_summary(execution: &Execution) -> bool {
+    execution.status.is_failed() && execution.failure.is_some()
+}
+
+/// `cause` is that of the stored summary. Without one, the result has to tell.
+fn of(execution: &Execution, shown: &ShownExecution, cause: Option<String>) -> ExecutionRow {
     ExecutionRow {
         id: execution.id,
         status: execution.status,
@@ -55,25 +64,16 @@ fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {
             Some(ExecutionParameters::ByName(parameters)) => {
                 match parameters.member("title").as_deref().and_then(Value::as_str) {
                     Some(title) if execution.runner_type == approval::RUNNER => cut(title, MAX_LINE_CHARS),
+                    _ if is_nested_list(execution) => {
+                        parameters.member("item").map(|item| about_item(&item)).unwrap_or_default()
+                    }
                     _ => about(&parameters.object()),
                 }
             }
             Some(ExecutionParameters::Masked(_)) | None => String::new(),
         },
-        error: shown
-            .result
-            .as_ref()
-            .and_then(|result| fault::line(&result.value()))
-            .or_else(|| {
-                Some(
-                    execution
-                        .failure
-                        .as_ref()
-                        .filter(|_| shown.result.is_none() && execution.result_size > 0)?
-                        .cause
-                        .clone(),
-                )
-            })
+        error: cause
+            .or_else(|| fault::line(&shown.result.as_ref()?.value()))
             .map(|line| cut(&without_escapes(&line), MAX_LINE_CHARS)),
         start_timestamp: execution.start_timestamp,
         end_timestamp: execution.end_timestamp,
@@ -88,6 +88,15 @@ fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {
         task: task(execution),
         log: execution.log.clone(),
     }
+}
+
+fn is_nested_list(execution: &Execution) -> bool {
+    execution.action_is_workflow && execution.action.contains(Action::STEP_SEPARATOR)
+}
+
+/// Returns the item of a nested list as one line. The list's other parameters only pass on those of its workflow.
+fn about_item(item: &Value) -> String {
+    item.as_str().and_then(Selector::host_in).map(str::to_owned).or_else(|| short(item)).unwrap_or_default()
 }
 
 fn text(object: &Value, name: &str) -> Option<String> {
@@ -166,6 +175,13 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn item_of_a_registered_host_is_its_name() {
+        assert_eq!(about_item(&json!("host:web1")), "web1");
+        assert_eq!(about_item(&json!("db:5432")), "db:5432");
+        assert_eq!(about_item(&json!({"zone": "eu"})), r#"{"zone":"eu"}"#);
+    }
 
     #[test]
     fn parameters_fit_on_a_line() {

@@ -25,11 +25,12 @@ pub struct Failure {
 impl Failure {
     /// Reads the failure of an execution that has completed without success.
     pub async fn read(services: &Services, execution: &Execution) -> Result<Self> {
-        if execution.failure.is_some() {
-            let summary = super::summary::read(services, execution).await?;
+        if let Some(stored) = &execution.failure {
+            // A value may have become secret since.
+            let masker = view::mask_of(services, execution, false).await?.masker;
             return Ok(Self {
-                cause: summary.cause,
-                task: summary.tasks.into_iter().next().unwrap_or_default(),
+                cause: masker.mask_text(&stored.cause),
+                task: stored.tasks.first().cloned().unwrap_or_default(),
                 is_cancellation: false,
             });
         }
