@@ -20,6 +20,7 @@ pub mod recorded;
 pub mod repo;
 pub mod rollout;
 pub mod smtp;
+pub mod table;
 pub mod wheels;
 
 pub use api::{Api, Reply};

@@ -13,6 +13,7 @@ use super::durable::dispatch::{DurableHosts, Left};
 use super::exec::ExecLimits;
 use super::host_task::{HostRunner, HostTask};
 use super::outcome::{CommandEnd, HostOutcome, ending};
+use super::progress::Progress;
 use super::ssh::Destination;
 use crate::process::CaptureBudget;
 use crate::runner::{Attempt, AttemptOutcome};
@@ -37,16 +38,20 @@ pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask
     if task.is_durable {
         run.live.share(plain.has_labels);
     }
+    let progress = &Progress::new(run, &task.record, hosts.len());
     let serve = |(at, host): (usize, Destination)| async move {
         let key = host.key.clone();
+        progress.on_start(&key);
         let served =
             if plain.task.is_durable { Box::pin(durable.run(host)).await } else { Ok(Box::pin(plain.run(host)).await) };
+        if let Ok(outcome) = &served {
+            progress.on_end(&key, outcome);
+        }
         (at, served.map(|outcome| (key, outcome)))
     };
     let concurrency = if task.parallel { options.ssh.max_parallel.max(1) } else { 1 };
-    let mut running = Box::pin(
-        stream::iter(hosts.into_iter().enumerate().map(serve)).buffer_unordered(concurrency).collect::<Vec<_>>(),
-    );
+    let served = stream::iter(hosts.into_iter().enumerate().map(serve)).buffer_unordered(concurrency);
+    let mut running = Box::pin(progress.store_during(served.collect::<Vec<_>>()));
     let handover = run.stop.handover();
     let mut stop = run.stop.clone();
     let mut stopped = None;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::execution::remote_work::RemoteWork;
+use model::execution::remote_work::{HostProgress, RemoteWork};
 use model::{Execution, Timestamp};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -70,6 +70,9 @@ struct State {
     /// Set for a durable attempt.
     content: Option<Content>,
     is_restored: bool,
+    progress: BTreeMap<String, HostProgress>,
+    /// Set while `progress` has changes that no write has been begun for.
+    has_new_progress: bool,
 }
 
 impl HostRecord {
@@ -192,6 +195,23 @@ impl HostRecord {
         }
     }
 
+    /// Notes the state of a host, for the next write.
+    pub fn set_progress(&self, host: &str, progress: HostProgress) {
+        let mut state = self.state.lock();
+        state.progress.insert(host.to_owned(), progress);
+        state.has_new_progress = true;
+    }
+
+    /// Never makes the first write, which tells other nodes that work may be under way.
+    pub async fn store_progress(&self, run: &Attempt<'_>) {
+        let is_due = |state: &mut State| {
+            (state.version > 0 || !state.started.is_empty()) && std::mem::take(&mut state.has_new_progress)
+        };
+        if let Err(AttemptError(error)) = self.change(run, is_due).await {
+            tracing::debug!(error, "can't record the progress of hosts");
+        }
+    }
+
     /// Applies a change, and returns once the store has it. Nothing is stored if `change` returns `false`.
     async fn change(&self, run: &Attempt<'_>, change: impl FnOnce(&mut State) -> bool) -> Result<(), AttemptError> {
         let version = {
@@ -225,6 +245,7 @@ impl HostRecord {
             follow_until: state.follow_until,
             is_restored: state.is_restored,
             obstacle: state.obstacles.values().next().cloned(),
+            progress: state.progress.clone(),
             ..RemoteWork::default()
         };
         (state.version, work)

@@ -31,14 +31,17 @@ use api::executions::RerunPreview;
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use budget::Budget;
+use domain::executions::record::ancestors::workflow_behind;
 use domain::executions::run::workflows::PastValues;
 use domain::{DomainError, Services};
 use futures::future::BoxFuture;
+use model::execution::outline::Outline;
 use model::{Execution, Id, Versioned};
 use serde_json::Value;
 use store::{StoreError, StoreExt};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
+use workflow::engine::view::outline::OutlineRows;
 use workflow::engine::{Engine, EngineError, Options, load_conductor, message, view};
 use workflow_state::encrypted::EncryptedState;
 use workflow_state::{Deletion, Message, StateError, WorkflowRow, WorkflowState};
@@ -211,6 +214,19 @@ impl domain::executions::run::workflows::WorkflowService for Workflows {
         // Takes any `Reader`: the workflow state, as here, or a claimed workflow.
         let picture = view::workflow_view(&*self.state, &head).await.map_err(domain_error)?;
         Ok(Some(picture))
+    }
+
+    async fn outline(&self, execution: Id, has_items: bool) -> Result<Option<Outline>, DomainError> {
+        let mut head = self.head(execution).await?;
+        if head.is_none()
+            && let Some(workflow) = workflow_behind(&self.services, execution).await?
+        {
+            head = self.state.head(workflow).await.map_err(domain_error)?;
+        }
+        let Some(head) = head else { return Ok(None) };
+        let rows = OutlineRows::read(&*self.state, &head, has_items).await.map_err(domain_error)?;
+        let done = tokio::task::spawn_blocking(move || Budget::within(|| rows.into_outline())).await;
+        done.map(Some).map_err(|error| DomainError::Internal(format!("The items can't be computed: {error}")))
     }
 
     async fn has_begun(&self, execution: Id) -> Result<bool, DomainError> {

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use e2e::eventually;
+use e2e::table::{lines, table};
 use serde_json::{Value, json};
 use test_support::sshd::{PASSWORD, Sshd, USER};
 
@@ -165,6 +166,7 @@ async fn changed_route_confirms_no_stop() -> Result<()> {
     bed.node.restart().await?;
     bed.api.base.clone_from(&bed.node.base);
     assert_eq!(bed.becomes(&id, "abandoned").await["result"]["may_still_run_on"], json!(["moved"]));
+    assert_eq!(lines(&table(&bed.api, &id).await?), ["moved unknown ?", "fixed unknown ?"]);
     Ok(())
 }
 

@@ -3,11 +3,13 @@
 mod bulk;
 mod change;
 mod context;
+mod digest;
 mod execution;
 mod list;
 mod output;
 mod row;
 mod snapshots;
+mod table;
 mod verbatim;
 mod views;
 mod wait;
@@ -17,11 +19,13 @@ use serde_json::Value;
 pub use self::bulk::*;
 pub use self::change::*;
 pub use self::context::*;
+pub use self::digest::*;
 pub use self::execution::*;
 pub use self::list::*;
 pub use self::output::*;
 pub use self::row::*;
 pub use self::snapshots::*;
+pub use self::table::*;
 pub use self::verbatim::Verbatim;
 pub use self::views::*;
 pub use self::wait::*;
@@ -51,6 +55,7 @@ endpoints! {
     GetExecutionOutputLines { id }: Api GET "/executions/{id}/output/lines", query: OutputLinesQuery => OutputLines;
     /// The body is the result as JSON, compressed if the query asks for that.
     GetExecutionResult { id }: Api GET "/executions/{id}/result", query: ResultQuery => Raw;
+    GetExecutionTable { id }: Api GET "/executions/{id}/table", query: TableQuery => ExecutionTable;
     GetExecutionWait { id }: Api GET "/executions/{id}/wait" => Wait;
 
     GetExecutionFilterValues: Api GET "/executions/views/filters", query: FilterValuesQuery => FilterValues;

@@ -11,6 +11,9 @@ pub struct FailureSummary {
     /// The failed task of the workflow, then that of its child workflow, and so on.
     pub tasks: Vec<String>,
     pub exit_code: Option<i64>,
+    /// For an HTTP action: the URL without credentials and query, after the method if one was given.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request: Option<String>,
     /// The last lines, as a terminal would show them.
     pub stdout: String,
     pub stderr: String,
@@ -19,10 +22,28 @@ pub struct FailureSummary {
     /// Set if a task of `on_failure` or `finally` has failed, also in a nested workflow.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_failed_cleanup: bool,
+    /// Set if the workflow failed outside of its tasks' actions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<FailureOrigin>,
+}
+
+impl FailureSummary {
+    /// Returns the cause, followed by the request that has failed.
+    pub fn whole_cause(&self) -> String {
+        self.request.as_ref().map_or_else(|| self.cause.clone(), |request| format!("{} ({request})", self.cause))
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FailedHost {
     pub name: String,
     pub cause: Option<String>,
+}
+
+/// The part of a workflow that has failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum FailureOrigin {
+    Transition,
+    FailCommand,
 }

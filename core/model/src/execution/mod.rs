@@ -13,6 +13,7 @@ pub mod file;
 pub mod hosts;
 pub mod idempotency;
 mod indexes;
+pub mod outline;
 mod output;
 mod ownership;
 pub mod permit;

@@ -1,6 +1,6 @@
 //! Work on other hosts, which doesn't end with the node that began it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -43,6 +43,21 @@ pub struct RemoteWork {
     /// Set if the record comes from a backup. Scripts that it doesn't show as started may have run since.
     #[serde(default, skip_serializing_if = "super::is_default")]
     pub is_restored: bool,
+    /// For a command on several hosts: the hosts whose turn has come. It lags behind them, and only serves to show them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub progress: BTreeMap<String, HostProgress>,
+}
+
+/// The state of one host while a command is still running on others.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum HostProgress {
+    Running,
+    Succeeded,
+    /// With the cause, in which secrets are masked.
+    Failed(String),
+    /// Like `Failed`, but the host hasn't confirmed the end of the command.
+    Unconfirmed(String),
 }
 
 impl Execution {

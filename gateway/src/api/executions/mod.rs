@@ -23,6 +23,7 @@ pub mod row;
 mod search;
 pub mod status;
 pub mod stored_output;
+mod table;
 pub mod task_rows;
 pub mod visibility;
 mod wait;
@@ -62,6 +63,7 @@ pub fn routes() -> Vec<Route> {
         endpoints::RerunExecution,
         endpoints::PreviewRerun,
         endpoints::GetExecutionFailure,
+        endpoints::GetExecutionTable,
         endpoints::OverrideExecutionWindow,
         endpoints::ReleaseExecutionLocks,
     ]

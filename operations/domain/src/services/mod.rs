@@ -30,6 +30,7 @@ use crate::executions::admit::rerun_planner::RerunPlanner;
 use crate::executions::record::inherited_secrets::InheritedSecretsCache;
 use crate::executions::record::large::LargeExecutions;
 use crate::executions::run::workflows::WorkflowService;
+use crate::executions::show::table::WorkCache;
 use crate::executions::wait::permits::PermitReleaser;
 use crate::secret_upkeep::key_rotation::KeyDistribution;
 use crate::secrets::crypto::Crypto;
@@ -66,6 +67,7 @@ pub struct Services {
     pub(crate) uncounted_calls: UncountedCalls,
     pub direct_starts: DirectStarts,
     pub(crate) large_executions: LargeExecutions,
+    pub(crate) table_works: WorkCache,
     pub crash_guard: CrashGuard,
     pub leases: LeaseWatch,
     pub releases: PermitReleaser,
@@ -113,6 +115,7 @@ impl Services {
             uncounted_calls: UncountedCalls::default(),
             direct_starts: DirectStarts::default(),
             large_executions: LargeExecutions::default(),
+            table_works: WorkCache::default(),
             crash_guard: CrashGuard::default(),
             leases: LeaseWatch::default(),
             releases: PermitReleaser::new(coordinator.clone()),

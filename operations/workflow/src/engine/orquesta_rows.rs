@@ -50,9 +50,9 @@ struct HeadBody {
 
 /// Staged task with the number of its items instead of the items.
 #[derive(Debug, Serialize, Deserialize)]
-struct StoredStaged<T = StagedTask> {
-    items: Option<usize>,
-    entry: T,
+pub(super) struct StoredStaged<T = StagedTask> {
+    pub items: Option<usize>,
+    pub entry: T,
 }
 
 /// Adds the rows that have changed, and returns the body of the head.

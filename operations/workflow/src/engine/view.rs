@@ -1,7 +1,9 @@
 //! View of a workflow: its graph, and its task instances with their times.
 
 pub mod edited_task;
+mod item_lists;
 pub mod loop_items;
+pub mod outline;
 pub mod step_edits;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -14,6 +14,7 @@ pub mod reruns;
 pub mod rights;
 mod secrets;
 mod start_policies;
+mod table;
 mod teams;
 mod waits;
 
@@ -101,6 +102,7 @@ pub fn after_step(sim: &mut Simulation) -> Result<()> {
     rights::after_step(sim)?;
     teams::after_step(sim)?;
     secrets::after_step(sim)?;
+    table::after_step(sim)?;
     sim.world.executions.iter_mut().for_each(|work| work.is_unread = false);
     Ok(())
 }

@@ -2,14 +2,18 @@
 
 mod access;
 mod keys;
+mod lists;
 mod locks;
+mod login_tests;
 mod openssh_10;
 mod origins;
+mod outcomes;
 mod rerun_edits;
 mod reruns;
 mod results;
 mod sources;
 mod steps;
+mod table;
 mod waiting;
 
 use anyhow::{Context, Result};

@@ -4,6 +4,7 @@
 use api::executions::RerunPreview;
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
+use model::execution::outline::Outline;
 use model::{Action, Execution, Id, Versioned};
 use serde_json::Value;
 
@@ -75,6 +76,11 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
         expressions: Vec<String>,
         show_secrets: bool,
     ) -> Result<Option<PastValues>>;
+
+    /// Returns the steps of an execution's workflow, with their items if `has_items` is set; `None` if it has no workflow.
+    async fn outline(&self, _execution: Id, _has_items: bool) -> Result<Option<Outline>> {
+        Ok(None)
+    }
 
     /// Returns the workflow of an execution, with its graph and the times of its tasks; `None` if it has none.
     async fn view(&self, execution: Id) -> Result<Option<WorkflowView>>;

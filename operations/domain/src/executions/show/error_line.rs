@@ -1,5 +1,4 @@
-//! The line of a program's output that states its error. `web/src/api/errorLine.ts` makes the same choice, and both are
-//! tested with `error_lines.json`.
+//! The line of a program's output that states its error.
 
 use std::sync::LazyLock;
 
@@ -9,7 +8,7 @@ use regex::bytes::{Regex, RegexBuilder};
 const MAX_LINES: usize = 500;
 /// Length of the start of a line that is searched.
 const MAX_LINE_BYTES: usize = 500;
-const TRACEBACK: &str = "Traceback (most recent call last):";
+pub(super) const TRACEBACK: &str = "Traceback (most recent call last):";
 
 /// A severity, or the name of an exception.
 static LABEL: LazyLock<Option<Regex>> = LazyLock::new(|| {

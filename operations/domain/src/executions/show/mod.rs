@@ -6,6 +6,8 @@ pub mod failure;
 pub mod fault;
 pub mod file_names;
 pub mod host_results;
+pub mod request;
 pub mod stored_text;
 pub mod summary;
+pub mod table;
 pub mod view;

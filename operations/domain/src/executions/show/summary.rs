@@ -2,11 +2,11 @@
 
 use model::execution::failure::{FailedHost, FailureSummary};
 use model::{Execution, Json, Status};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::abridged::abridge;
 use super::failure::Failure;
-use super::{fault, view};
+use super::{fault, request, view};
 use crate::{Result, Services};
 
 const MAX_LINES: usize = 10;
@@ -29,7 +29,9 @@ pub async fn read(services: &Services, execution: &Execution) -> Result<FailureS
         cause: host.cause.as_deref().map(|cause| masker.mask_text(cause)),
     });
     let [cause, stdout, stderr] = [&summary.cause, &summary.stdout, &summary.stderr].map(|text| masker.mask_text(text));
-    Ok(FailureSummary { cause, stdout, stderr, hosts: hosts.collect(), ..summary })
+    let hosts = hosts.collect();
+    let request = request::describe(services, execution).await?;
+    Ok(FailureSummary { cause, stdout, stderr, hosts, request, ..summary })
 }
 
 pub(crate) async fn of_result(
@@ -44,6 +46,7 @@ pub(crate) async fn of_result(
     while let Some(error) = fault::lasting_errors(action).next().filter(|_| execution.action_is_workflow) {
         // `fail` is a transition's command, not a task.
         summary.tasks.extend(error["task_id"].as_str().filter(|task| *task != "fail").map(str::to_owned));
+        summary.origin = fault::origin(error);
         action = &error["result"];
     }
     summary.tasks.extend(Some(task).filter(|task| summary.tasks.is_empty() && !task.is_empty()));
@@ -68,10 +71,7 @@ fn failed_hosts(result: &Value) -> impl Iterator<Item = (&String, &Value)> {
 
 fn add_hosts(result: &Value, hosts: &mut Vec<FailedHost>) {
     // If no host was reached, their results are a part of the error.
-    let unreached = result["error"]
-        .as_str()
-        .and_then(|text| serde_json::from_str(text.split_once("connect_errors=")?.1).ok())
-        .unwrap_or(json!(null));
+    let unreached = result["error"].as_str().and_then(super::host_results::unreached_parts).unwrap_or_default();
     for (name, host) in failed_hosts(result).chain(failed_hosts(&unreached)) {
         if hosts.len() < MAX_HOSTS && hosts.iter().all(|known| known.name != *name) {
             let cause = (hosts.len() < MAX_HOSTS_WITH_CAUSE).then(|| fault::line(host)).flatten();
