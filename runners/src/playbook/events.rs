@@ -18,6 +18,12 @@ pub enum Event {
     Heading {
         text: String,
     },
+    /// A play begins, or with `serial` its next batch of hosts.
+    Batch {
+        is_last_play: bool,
+    },
+    /// Too many hosts of the batch have failed.
+    Aborted,
     /// Ansible waits for [`Events::allow_start`]. A task without a job starts no process.
     Started {
         host: String,
@@ -61,6 +67,8 @@ pub struct TaskEnd {
     pub code: Option<i64>,
     /// The task goes on in the background (`async` with `poll: 0`).
     pub is_detached: bool,
+    /// Its failure ends the playbook on all hosts (`any_errors_fatal`).
+    pub is_fatal: bool,
     /// The connection was lost, perhaps after the task had begun.
     pub is_disconnected: bool,
 }

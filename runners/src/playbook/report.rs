@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use domain::executions::show::host_results::MAY_BE_INCOMPLETE;
 use model::execution::remote_work::{HOST_FLAG, HOSTS_FIELD};
 use model::{Json, JsonMap, OutputType, Status};
 use serde_json::json;
@@ -30,6 +31,15 @@ pub struct Report<'a> {
     /// The start of a line whose end is in the next event.
     unfinished_line: String,
     max_line_bytes: usize,
+    batch: Batch,
+}
+
+/// The hosts that go through a play together.
+#[derive(Default)]
+struct Batch {
+    hosts: BTreeSet<String>,
+    is_in_last_play: bool,
+    is_aborted: bool,
 }
 
 struct HostReport {
@@ -57,6 +67,7 @@ impl<'a> Report<'a> {
             diff: Capture::new(limit),
             unfinished_line: String::new(),
             max_line_bytes: limit,
+            batch: Batch::default(),
         }
     }
 
@@ -82,7 +93,10 @@ impl<'a> Report<'a> {
         match event {
             Event::Heading { text } => self.live.push(OutputType::Stdout, format!("{text}\n").as_bytes()),
             Event::Refused { reason } => return Err(AttemptError(reason)),
+            Event::Batch { is_last_play } => self.batch = Batch { is_in_last_play: is_last_play, ..Batch::default() },
+            Event::Aborted => self.batch.is_aborted = true,
             Event::Started { host, task, .. } => {
+                self.batch.hosts.insert(host.clone());
                 let host = self.host(&host)?;
                 (host.task, host.is_running, host.is_task_in_diff) = (task, true, false);
             }
@@ -215,6 +229,7 @@ impl<'a> Report<'a> {
             _ => (Status::Succeeded, None),
         };
         let succeeded = status == Status::Succeeded;
+        let has_stopped_early = !succeeded && self.has_stopped_early();
         let mut result = Json::from(shell_result(succeeded, code, finished.stdout.into_text().into(), stderr.into()));
         if let Some(error) = error {
             result.insert("error", error);
@@ -226,7 +241,13 @@ impl<'a> Report<'a> {
             result.insert("diff", self.diff.into_text());
         }
         let entry = |(name, host): (String, HostReport)| {
+            let may_have_more = !self.batch.is_in_last_play || self.batch.hosts.contains(&name);
+            let may_be_incomplete =
+                has_stopped_early && may_have_more && host.counts.is_some() && host.error().is_none();
             let mut value = host.into_value(status);
+            if may_be_incomplete {
+                value.insert(MAY_BE_INCOMPLETE, json!(true));
+            }
             if unconfirmed.contains(&name) {
                 value.insert(HOST_FLAG, json!(true));
             }
@@ -237,6 +258,15 @@ impl<'a> Report<'a> {
             result.insert(HOSTS_FIELD, json!(unconfirmed));
         }
         AttemptOutcome::new(status, result)
+    }
+
+    /// Returns `true` if failures in the last batch have made Ansible leave out the rest of the playbook.
+    fn has_stopped_early(&self) -> bool {
+        let failures =
+            Vec::from_iter(self.batch.hosts.iter().filter_map(|name| self.hosts.get(name)?.lasting_failure()));
+        self.batch.is_aborted
+            || failures.iter().any(|end| end.is_fatal)
+            || (!failures.is_empty() && failures.len() == self.batch.hosts.len())
     }
 
     /// Returns the text of the first host that has one, and counts the others.

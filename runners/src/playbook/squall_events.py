@@ -58,6 +58,7 @@ class CallbackModule(CallbackBase):
         # A task may run Ansible itself, which has no connection to the node.
         os.environ.pop("ANSIBLE_STDOUT_CALLBACK", None)
         self.play: Any = None
+        self.last_play_id: str | None = None
         # The hosts of plays with `meta` tasks, which Ansible leaves out of its statistics.
         self.meta_hosts: list[str] = []
         self.run_id = uuid.uuid4()
@@ -84,14 +85,21 @@ class CallbackModule(CallbackBase):
         """Each task has its own, so that a stop spares the daemons of completed tasks."""
         return uuid.uuid5(self.run_id, task._uuid).hex
 
+    def v2_playbook_on_start(self, playbook: Any) -> None:
+        self.last_play_id = next((play._uuid for play in reversed(playbook.get_plays())), None)
+
     def v2_playbook_on_play_start(self, play: Any) -> None:
         if self.play is None and (unknown := unknown_in_limit(play.get_variable_manager()._inventory)):
             self.send("refused", reason=f'"limit" names "{unknown}", but the inventory has no such host or group.')
         self.play = play
+        self.send("batch", is_last_play=play._uuid == self.last_play_id)
         self.send("heading", text=f"PLAY {play.get_name().strip()}")
 
     def v2_playbook_on_no_hosts_matched(self) -> None:
         self.send("heading", text="No hosts matched.")
+
+    def v2_playbook_on_no_hosts_remaining(self) -> None:
+        self.send("aborted")
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         self.send("heading", text=f"TASK {task.get_name()}")
@@ -181,6 +189,7 @@ class CallbackModule(CallbackBase):
             state=state,
             reason=reason_of(cause) if has_failed else "",
             code=cause["rc"] if isinstance(cause.get("rc"), int) else None,
+            is_fatal=any(getattr(part, "any_errors_fatal", False) for part in (task, self.play)),
             is_disconnected=state == "unreachable" and not NO_LOGIN.search(str(cause.get("msg"))),
             is_detached=bool(task.async_val) and state in ("ok", "changed") and not all(item.get("finished") for item in items),
         )

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use e2e::ansible::Ansible;
 use e2e::eventually;
+use e2e::table::{lines, table};
 use serde_json::{Value, json};
 use test_support::sshd::{PASSWORD, Sshd, USER, drop_connection};
 
@@ -96,6 +97,9 @@ async fn reports_each_host(ansible: Ansible) -> Result<()> {
         "{log}{ended}"
     );
     assert_eq!(bed.api.get("/v1/executions?host=db").await?[0]["id"], ended["id"]);
+    let shown = table(&bed.api, &text(&ended["id"])).await?;
+    assert_eq!(lines(&shown), ["db failed x", "web succeeded +"]);
+    assert_eq!(shown["rows"][0]["cause"], "Task \"Migrate\" failed: disk full");
 
     input["limit"] = json!([]);
     let refused = bed.ends("core.playbook", input).await?;
@@ -107,6 +111,33 @@ async fn reports_each_host(ansible: Ansible) -> Result<()> {
 async fn playbook_reports_each_host() -> Result<()> {
     for ansible in Ansible::tested() {
         reports_each_host(ansible).await?;
+    }
+    Ok(())
+}
+
+const FAILS_ON_DB: &str = "{fail: {}, when: inventory_hostname == 'db'}";
+
+async fn stops_early(ansible: Ansible) -> Result<()> {
+    let Some(Site { bed, input, sshd: _sshd }) = Site::start(ansible, "").await? else { return Ok(()) };
+    let play = |keys: &str| {
+        format!("- {{hosts: 'web,db', gather_facts: false, {keys}, tasks: [{FAILS_ON_DB}, debug: {{}}]}}\n")
+    };
+    for (playbook, expected) in [
+        (play("any_errors_fatal: true"), "web unknown ?"),
+        (play("serial: 1").repeat(2), "web unknown ?"),
+        (play("serial: 1"), "web succeeded +"),
+    ] {
+        bed.file("site.yml", &playbook)?;
+        let ended = bed.ends("core.playbook", input.clone()).await?;
+        assert_eq!(lines(&table(&bed.api, &text(&ended["id"])).await?), ["db failed x", expected], "{playbook}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn host_of_a_playbook_that_stops_early_is_not_done() -> Result<()> {
+    for ansible in Ansible::tested() {
+        stops_early(ansible).await?;
     }
     Ok(())
 }
@@ -133,6 +164,7 @@ async fn checks_its_hosts(ansible: Ansible) -> Result<()> {
     let first = bed.ends("core.playbook", input.clone()).await?;
     let again = super::reapprovals::rerun(&bed.api, &text(&first["id"]), &json!({"failed_only": true})).await?;
     assert_eq!(bed.becomes(&again, "failed").await["result"]["hosts"]["web"]["ran_in"], first["id"]);
+    assert_eq!(lines(&table(&bed.api, &again).await?), ["spare failed x", "web succeeded +"]);
     let result = &first["result"];
     assert!(text(&result["hosts"]["web"]["stdout"]).contains("hello '********'"), "{result}");
     assert!(text(&result["error"]).starts_with("spare: Task \"Greet\" couldn't reach the host"), "{result}");
