@@ -71,6 +71,7 @@ browser_tests! {
     schedules: "schedules",
     second_week: "secondWeek",
     seeing: "seeing",
+    table: "table",
 }
 
 #[test]

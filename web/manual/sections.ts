@@ -4,9 +4,9 @@ import type { RegisteredRouter } from "@tanstack/react-router";
 export const SECTIONS: Record<keyof RegisteredRouter["routesByPath"], string> = {
   "/": "guides/web-ui.md",
   "/executions": "guides/web-ui.md#executions",
-  "/executions/$id": "guides/web-ui.md#executions",
+  "/executions/$id": "guides/web-ui.md#an-execution",
   "/executions/bulk/$id": "guides/web-ui.md#executions",
-  "/executions/$id/rerun": "guides/web-ui.md#executions",
+  "/executions/$id/rerun": "guides/web-ui.md#re-run",
   "/actions": "guides/web-ui.md#actions",
   "/actions/$ref": "guides/web-ui.md#actions",
   "/actions/new": "guides/script-actions.md",

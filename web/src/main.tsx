@@ -5,12 +5,13 @@ import "./ui/long-list.css";
 import "./ui/page.css";
 import "./frame/theme.ts";
 
-import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
+import { QueryCache, QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { RouterProvider } from "@tanstack/react-router";
 import { lazy, StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { toCanonicalJson } from "./api/json.ts";
-import { ApiError, whenUnauthorized } from "./api/request.ts";
+import { reportOlderNode } from "./api/olderNode.ts";
+import { ApiError, OlderNodeError, whenUnauthorized } from "./api/request.ts";
 import { prefetchResult } from "./execution/prefetchResult.ts";
 import { parseRunSearch } from "./execution/search.ts";
 import { oldAddress } from "./frame/oldAddress.ts";
@@ -21,6 +22,11 @@ const moved = oldAddress(location.hash);
 if (moved) history.replaceState(null, "", moved);
 
 const client = new QueryClient({
+  queryCache: new QueryCache({
+    onError: error => {
+      if (error instanceof OlderNodeError) reportOlderNode();
+    },
+  }),
   defaultOptions: {
     mutations: { networkMode: "always" },
     queries: {
@@ -31,7 +37,9 @@ const client = new QueryClient({
       // The event stream tells what has changed.
       staleTime: 30_000,
       refetchOnWindowFocus: false,
-      retry: (count, error) => count < 3 && error instanceof ApiError && error.isTransient,
+      // A load balancer may choose an upgraded node next time.
+      retry: (count, error) =>
+        count < 3 && error instanceof ApiError && (error.isTransient || error instanceof OlderNodeError),
       retryDelay: (count, error) =>
         error instanceof ApiError && error.retryAfter ? error.retryAfter * 1000 : 500 * 2 ** count,
     },

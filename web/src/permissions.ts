@@ -12,7 +12,7 @@ export function usePermissions(checks: Check[]): boolean[] | undefined {
     enabled: !user.isAdmin && checks.length > 0,
     staleTime: 60_000,
   });
-  // Nodes that are one release older don't tell. They still refuse what isn't allowed.
+  // If the check fails, the node still refuses what isn't allowed.
   return user.isAdmin || isError || checks.length === 0 ? checks.map(() => true) : data;
 }
 

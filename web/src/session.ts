@@ -11,8 +11,6 @@ export const sessionQuery = queryOptions({
 
 export interface SignedIn {
   user: User;
-  /** See `Session`. */
-  isOlder: boolean;
 }
 
 /** The session for which pages are shown. It stays while the sign-in form is above the page. */

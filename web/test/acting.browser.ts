@@ -204,14 +204,15 @@ it("says at the field what is wrong", async () => {
 it("runs a workflow again from the task that failed, or with other parameters", async () => {
   const { id } = await finished(api, (await start(api, "acme.release", { version: "2.0" })).id);
   const { context, page } = await visit(browser, `/executions/${id}`, signedIn);
-  await page.getByRole("button", { name: "Re-run from here" }).click();
+  await page.getByRole("button", { name: "Re-run", exact: true }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Re-run" }).click();
   await page.getByText("Re-run of").waitFor();
   const again = idOf(page.url());
   expect(again).not.toBe(id);
   expect((await finished(api, again)).status).toBe("failed");
   await page.goto(`/executions/${id}`);
-  await page.getByRole("link", { name: "Re-run with changes", exact: true }).click();
+  await page.getByRole("button", { name: "Re-run", exact: true }).click();
+  await page.getByRole("link", { name: "Change parameters" }).click();
   await page.getByLabel("health").fill("fine");
   expect(await page.getByLabel("version").inputValue()).toBe("2.0");
   await page.getByRole("button", { name: "Run", exact: true }).dblclick();
@@ -223,7 +224,8 @@ it("runs a workflow again from the task that failed, or with other parameters", 
 it("runs a workflow again from a task with other values", async () => {
   const { id } = await finished(api, (await start(api, "acme.release", { version: "2.0" })).id);
   const { context, page, faults } = await visit(browser, `/executions/${id}`, signedIn);
-  await page.getByRole("link", { name: "Edit input and re-run" }).click();
+  await page.getByRole("button", { name: "Re-run", exact: true }).click();
+  await page.getByRole("link", { name: "Change input" }).click();
   await page.getByRole("heading", { name: "Re-run from deploy › verify" }).waitFor();
   await page.getByText("may also run after deploy: announce").waitFor();
   await page.getByLabel("health").fill("fine");
@@ -249,14 +251,15 @@ it("runs a workflow that has succeeded again from any task", async () => {
   const values = { version: "2.1", health: "fine" };
   const { id } = await finished(api, (await start(api, "acme.release", values)).id);
   const { context, page, faults } = await visit(browser, `/executions/${id}`, signedIn);
+  await page.getByRole("link", { name: "Timeline" }).click();
   await page
     .getByRole("region", { name: "Tasks" })
     .getByRole("link", { name: "deploy", exact: true })
     .click();
-  await page
-    .getByRole("region", { name: "deploy" })
-    .getByRole("button", { name: "Re-run from here" })
-    .click();
+  await page.getByRole("region", { name: "deploy" }).waitFor();
+  await page.getByRole("button", { name: "Re-run", exact: true }).click();
+  await page.getByRole("radio", { name: "From task deploy" }).check();
+  await page.getByRole("list", { name: "Will run" }).getByText("deploy", { exact: true }).waitFor();
   await page.getByRole("dialog").getByRole("button", { name: "Re-run" }).click();
   await page.getByText("Re-run of").waitFor();
   expect((await finished(api, idOf(page.url()))).status).toBe("succeeded");
@@ -304,7 +307,7 @@ it("says who was faster with the answer to an inquiry", async () => {
   await call(api, "PUT", `/inquiries/${id}`, { id, response: { rack: "12" } });
   await page.getByText("st2admin has already responded.").waitFor();
   await checkAccessibility(page);
-  await page.getByRole("link", { name: "View inquiry" }).click();
+  await page.getByRole("link", { name: "View execution" }).click();
   await page.getByText("Answered by st2admin").waitFor();
   expect(faults).toEqual([]);
   await context.close();
@@ -331,7 +334,7 @@ it("says whom an inquiry is for", async () => {
   const { id } = await start(api, "core.ask", { users: ["ana"] });
   const { context, page } = await visit(browser, `/executions/${id}`, signedIn);
   await page.getByText("Assigned to ana").waitFor();
-  await page.getByText("You aren't allowed to respond to this inquiry.").waitFor();
+  await page.getByText("You aren't allowed to respond to this request.").waitFor();
   expect(await page.getByRole("button", { name: "Submit" }).count()).toBe(0);
   await context.close();
 });

@@ -1,4 +1,4 @@
-/** Schedule and Require approval on the page of an action. */
+/** Schedule, Notify and Require approval on the page of an action. */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
@@ -304,4 +304,24 @@ it("saves to the default pack for a bundled action, despite an expired session a
   await beforeWrite(() => call(api, "PUT", "/packs/default/files", { files: { "README.md": "Ours" } }));
   await saveSchedule();
   expect(await fileOf(api, "default", "rules/noop_schedule.yaml")).toContain("mon,tue,wed,thu,fri");
+});
+
+it("says which routes report on an action, and adds it to another", async () => {
+  await addAction("ops", "watched");
+  const route = { name: "hook", webhook: { url: "https://example.test/a" }, events: ["failed"] };
+  for (const [pack, scope] of [
+    ["ops", { actions: ["ops.backup"] }],
+    ["db", { packs: ["*"] }],
+  ] as const) {
+    const files = { "routes/hook.yaml": JSON.stringify({ ...route, ...scope }) };
+    await call(api, "PUT", `/packs/${pack}/files`, { files });
+  }
+  await enter("st2admin", "/actions/ops.watched?open=notify");
+  // Its patterns match, but the route of a team sees only that team's work.
+  await dialog().getByText("db.hook doesn't report").waitFor();
+  await dialog().getByText("ops.hook doesn't report").waitFor();
+  await picture(page, "setup-routes");
+  await button("Use this route").click();
+  await dialog().getByText("ops.hook reports").waitFor();
+  expect(await fileOf(api, "ops", "routes/hook.yaml")).toMatch(/ops\.backup.*ops\.watched/s);
 });

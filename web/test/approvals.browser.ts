@@ -94,7 +94,7 @@ it("links the approvals of items from every workflow above them", async () => {
     `/executions/${root.id}`,
     await asAdministrator(browser),
   );
-  const links = page.getByRole("region", { name: "Pending inquiries" });
+  const links = page.getByRole("region", { name: "Pending approvals" });
   const form = page.getByRole("region", { name: "Reason" });
   const titles = async () =>
     (

@@ -296,7 +296,10 @@ it("starts a new workflow with steps, which have completion, live errors and a g
   const text = await definitionOf(api, name);
   await retype(editor(page), `${text}  - name: bye\n    run: date\n    allow_f`);
   await page.keyboard.press("Control+Space");
-  await page.getByRole("option", { name: /allow_failure/ }).waitFor();
+  // The description is that of the node's schema.
+  await page.getByRole("option", { name: /allow_failure.*Lets the list continue/ }).waitFor();
+  await picture(page, "designer-step-keys");
+  await page.getByRole("list", { name: "Steps" }).waitFor({ state: "attached" });
   const withStep = (read: string): string =>
     `${text}  - {name: bye, run: date, if: "{{ steps.${read}.stdout == '' }}"}\n`;
   await retype(editor(page), withStep("gret"));

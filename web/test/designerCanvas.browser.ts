@@ -394,10 +394,11 @@ finally: [report, spare]
   await picture(page, "execution-wait");
   await run(api, "core.signal", { name: "rollout" });
   await page.getByRole("region", { name: "Cause" }).getByText("disk full", { exact: true }).waitFor();
+  await page.getByRole("heading", { name: "Task patch (1) failed with exit code 1" }).waitFor();
   await page.getByRole("region", { name: "Cleanup" }).getByText("undo: no snapshot").waitFor();
   await checkAccessibility(page);
   await picture(page, "execution-cleanup");
-  await button(page, "Re-run failed items").click();
+  await button(page, "Re-run").click();
   await page.getByRole("alert").getByText("has already run").waitFor();
   await picture(page, "execution-rerun-warning");
   expect(faults).toEqual([]);

@@ -76,6 +76,26 @@ it.each([
   await context.close();
 });
 
+it("gives the node's cause in the list and on the page, not a failure that was handled", async () => {
+  const id = await runWorkflow(
+    "handled",
+    `
+  probe: {action: core.local cmd="echo tolerated >&2; exit 1", next: [{when: <% failed() %>, do: look}]}
+  look: {action: core.noop, next: [{publish: [{a: <% result().x.y %>}], do: noop}]}
+`,
+  );
+  const failure = await call<{ cause: string }>(api, "GET", `/executions/${id}/failure`);
+  expect(failure).toMatchObject({ tasks: ["look"], origin: "transition" });
+  expect(failure.cause).toContain("result().x.y");
+  const { context, page } = await visit(browser, "/executions?action=acme.handled", signedIn);
+  await page
+    .getByRole("row", { name: /result\(\)\.x\.y/ })
+    .getByRole("link")
+    .click();
+  await cause(page).getByText(failure.cause).waitFor();
+  await context.close();
+});
+
 it("says that a policy's canceled workflow never started", async () => {
   await createWorkflow(api, "acme.single", "orquesta", "version: 1.0\ntasks:\n  wait: {action: acme.hold}\n");
   const policy = { name: "single", pack: "acme", resource_ref: "acme.single" };
@@ -105,7 +125,7 @@ it("names items by their values, in the timeline and in the cause", async () => 
   const { context, page, faults } = await visit(browser, `/executions/${id}`, signedIn);
   await cause(page).getByRole("heading", { name: "Task check (db1) failed with exit code 1" }).waitFor();
   const tasks = page.getByRole("region", { name: "Tasks" });
-  await tasks.getByRole("button", { name: "Expand check" }).click();
+  await tasks.getByRole("link", { name: "Timeline" }).click();
   for (const name of ["db1", "web1", "web2"]) await tasks.getByRole("link", { name, exact: true }).waitFor();
   await picture(page, "items");
   expect(faults).toEqual([]);

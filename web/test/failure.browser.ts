@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Browser, BrowserContextOptions, Response } from "playwright-core";
+import type { Browser, BrowserContextOptions, Page, Response } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, inject, it } from "vitest";
 import { type Api, finished, login, start, TIMEOUT } from "./api.ts";
 import { asAdministrator, checkAccessibility, launch, picture, signIn, visit } from "./browser.ts";
@@ -45,29 +45,26 @@ describe("signing in", () => {
 });
 
 describe("a session", () => {
-  it.skipIf(!inject("hasSessions"))(
-    "that ends leaves the page as it was, and can't be used again",
-    async () => {
-      const { context, page, faults } = await visit(browser, "/actions/core.local");
-      await signIn(page);
-      await page.getByLabel("cmd").fill("echo half written");
-      const cookies = await context.cookies();
-      // Another tab signs out.
-      const other = await context.newPage();
-      await other.goto("/executions");
-      await other.getByRole("button", { name: "st2admin" }).click();
-      await other.getByRole("button", { name: "Sign out" }).click();
-      await other.getByRole("heading", { name: "Sign in to Squall" }).waitFor();
-      await context.addCookies(cookies);
-      expect((await context.request.get("/api/v1/user")).status()).toBe(401);
-      await page.getByRole("button", { name: "Run", exact: true }).click();
-      await page.getByRole("heading", { name: "Your session has expired" }).waitFor();
-      await signIn(page);
-      expect(await page.getByLabel("cmd").inputValue()).toBe("echo half written");
-      expect(faults).toEqual([]);
-      await context.close();
-    },
-  );
+  it("that ends leaves the page as it was, and can't be used again", async () => {
+    const { context, page, faults } = await visit(browser, "/actions/core.local");
+    await signIn(page);
+    await page.getByLabel("cmd").fill("echo half written");
+    const cookies = await context.cookies();
+    // Another tab signs out.
+    const other = await context.newPage();
+    await other.goto("/executions");
+    await other.getByRole("button", { name: "st2admin" }).click();
+    await other.getByRole("button", { name: "Sign out" }).click();
+    await other.getByRole("heading", { name: "Sign in to Squall" }).waitFor();
+    await context.addCookies(cookies);
+    expect((await context.request.get("/api/v1/user")).status()).toBe(401);
+    await page.getByRole("button", { name: "Run", exact: true }).click();
+    await page.getByRole("heading", { name: "Your session has expired" }).waitFor();
+    await signIn(page);
+    expect(await page.getByLabel("cmd").inputValue()).toBe("echo half written");
+    expect(faults).toEqual([]);
+    await context.close();
+  });
 });
 
 describe("from a failure to its cause", () => {
@@ -98,7 +95,7 @@ describe("from a failure to its cause", () => {
   });
 
   it("has an address for everything that is selected", async () => {
-    const { context, page } = await visit(browser, `/executions/${failed}`, signedIn);
+    const { context, page } = await visit(browser, `/executions/${failed}?as=timeline`, signedIn);
     await page.getByRole("link", { name: "build", exact: true }).click();
     await page.getByRole("region", { name: "Log" }).getByText("building 1.4.2").waitFor();
     await page.locator(".line-number").first().click();
@@ -110,7 +107,7 @@ describe("from a failure to its cause", () => {
   });
 
   it("shows the tasks in time: their items, a part of the time, and the next failed one", async () => {
-    const { context, page, faults } = await visit(browser, `/executions/${failed}`, signedIn);
+    const { context, page, faults } = await visit(browser, `/executions/${failed}?as=timeline`, signedIn);
     await page.getByRole("button", { name: "Expand install" }).click();
     await page.getByRole("link", { name: "web3", exact: true }).click();
     await page.getByRole("region", { name: "Log" }).getByText("installing 1.4.2 on web3").waitFor();
@@ -137,7 +134,7 @@ describe("from a failure to its cause", () => {
 
   it("says how the tasks went in a contrast theme of the system", async () => {
     const options = { ...signedIn, forcedColors: "active" as const };
-    const { context, page } = await visit(browser, `/executions/${failed}`, options);
+    const { context, page } = await visit(browser, `/executions/${failed}?as=timeline`, options);
     const colors = (): Promise<string[]> =>
       page
         .locator('.bar-part:not([data-group="waiting"])')
@@ -255,6 +252,55 @@ it("loads when a node lacks the page's files for a while, as during an upgrade",
   await page.getByRole("table", { name: "Executions" }).waitFor();
   expect(missing).toBeLessThan(0);
   await context.close();
+});
+
+describe("a node of an older release", () => {
+  const notice = (page: Page) => page.getByRole("heading", { name: "A node of an older release answered" });
+  const lacking = (path: string) => (page: Page) =>
+    page.route(path, route =>
+      route.fulfill({ status: 404, json: { faultstring: "The resource could not be found." } }),
+    );
+
+  it("gets a notice in place of the sign-in form, until it is upgraded", async () => {
+    const { context, page, faults } = await visit(browser, "/", {}, lacking("**/auth/v1/session"));
+    await notice(page).waitFor();
+    await page.unrouteAll();
+    await signIn(page);
+    expect(faults).toEqual([]);
+    await context.close();
+  });
+
+  it("gets one notice in place of a list that it lacks", async () => {
+    const { context, page, faults } = await visit(
+      browser,
+      "/schedules",
+      signedIn,
+      lacking("**/v1/schedules*"),
+    );
+    await page.getByRole("main").getByRole("button", { name: "Try again" }).waitFor();
+    expect(await notice(page).count()).toBe(1);
+    expect(await page.getByText("No schedules yet").count()).toBe(0);
+    await picture(page, "older-node-page");
+    expect(faults).toEqual([]);
+    await context.close();
+  });
+
+  it("gets a notice beside a form that works without its answer", async () => {
+    const { context, page, faults } = await visit(browser, "/actions/core.remote", signedIn, page =>
+      page.route("**/actions/views/parameters/*", async route => {
+        const { parameters } = await (await route.fetch()).json();
+        await route.fulfill({ json: { parameters } });
+      }),
+    );
+    await page.getByLabel(/^hosts/).fill("web1");
+    await notice(page).waitFor();
+    await checkAccessibility(page);
+    await picture(page, "older-node-form");
+    await page.getByRole("button", { name: "Dismiss" }).click();
+    await notice(page).waitFor({ state: "detached" });
+    expect(faults).toEqual([]);
+    await context.close();
+  });
 });
 
 describe("pictures", () => {

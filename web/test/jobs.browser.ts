@@ -110,13 +110,14 @@ it("2 and 4: run an action by hand, and see how it gets on", async () => {
 it("3: run it again, as it was or with other values", async () => {
   const id = await release("7.3");
   await within(2, `/executions/${id}`, async (user, page) => {
-    await user.click(button(page, "Re-run from here"));
+    await user.click(button(page, "Re-run"));
     await user.click(button(page.getByRole("dialog"), "Re-run"));
     expect((await finished(api, await another(page, id))).status).toBe("failed");
   });
   const next = await release("7.4");
-  await within(3, `/executions/${next}`, async (user, page) => {
-    await user.click(page.getByRole("link", { name: "Edit input and re-run" }));
+  await within(4, `/executions/${next}`, async (user, page) => {
+    await user.click(button(page, "Re-run"));
+    await user.click(page.getByRole("link", { name: "Change input" }));
     await user.write(page.getByLabel("health"), "fine");
     await user.click(button(page, "Run"));
     expect((await finished(api, await another(page, next))).status).toBe("succeeded");

@@ -91,7 +91,8 @@ it("explains the wait for a pool without runners, and re-runs in another pool", 
 
   await page.goto(execution);
   await button("Cancel").click();
-  await page.getByRole("link", { name: "Re-run with changes" }).click();
+  await button("Re-run").click();
+  await page.getByRole("link", { name: "Change parameters" }).click();
   await poolField().selectOption("dmz");
   await button("Run").click();
   await page.getByText("Pool dmz").waitFor();

@@ -131,7 +131,8 @@ it.each([
       "\uFEFFOrder,Remark\r\nA1,paid\r\nA3,'=1+1\r\n",
     ]);
 
-    await link("Re-run with changes").click();
+    await button("Re-run").click();
+    await link("Change parameters").click();
     await button("Remove orders.csv").waitFor();
     await page.getByLabel(/^Orders/).setInputFiles(csv("more.csv", "B7,open\n"));
     await button("Run").click();

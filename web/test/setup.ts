@@ -8,15 +8,12 @@ declare module "vitest" {
     /** Address of the UI, which also answers the API. */
     base: string;
     password: string;
-    /** The node has `/auth/v1/session`: older ones can't end a browser's session. */
-    hasSessions: boolean;
   }
 }
 
-async function provide(project: TestProject, base: string, password: string): Promise<void> {
+function provide(project: TestProject, base: string, password: string): void {
   project.provide("base", base);
   project.provide("password", password);
-  project.provide("hasSessions", (await fetch(`${base}/auth/v1/session`)).ok);
 }
 
 /** Starts a node with the tests' pack, unless `SQUALL_TEST_URL` names an installation, which then serves its own UI. */
@@ -24,7 +21,7 @@ export default async function setup(project: TestProject): Promise<() => Promise
   const { SQUALL_TEST_URL: url, SQUALL_TEST_PASSWORD: password } = process.env;
   if (url) {
     if (!password) throw new Error("Set SQUALL_TEST_PASSWORD to the password of st2admin.");
-    await provide(project, new URL(url).origin, password);
+    provide(project, new URL(url).origin, password);
     return async () => {};
   }
   const data = createData();
@@ -40,7 +37,7 @@ export default async function setup(project: TestProject): Promise<() => Promise
     const api = await login(node.base, PASSWORD);
     await run(api, "packs.load", { packs: ["acme"] });
     pages = await servePages(node.base);
-    await provide(project, pages.base, PASSWORD);
+    provide(project, pages.base, PASSWORD);
   } catch (error) {
     await stop();
     throw error;

@@ -143,12 +143,13 @@ it("finds out why each host has failed", async () => {
   await click("Run");
   await status("Failed");
   const hosts = page.getByRole("region", { name: "Hosts", exact: true });
-  await hosts.getByRole("row", { name: /web[23]/ }).waitFor();
-  await page.getByRole("row", { name: /tidy/ }).getByRole("button").first().click();
-  await page.getByRole("row", { name: /web1/ }).waitFor();
-  const first = await hosts.innerText();
+  await expect.poll(() => hosts.getByRole("rowheader").allInnerTexts()).toEqual(["web2", "web3", "web1"]);
+  await hosts.getByText(/^tidy .*web2/).waitFor();
+  await hosts.getByText("tidy Read-only file system").waitFor();
   await page.keyboard.press("n");
-  await hosts.getByRole("row", { name: first.includes("web2") ? /web3.*Read-only/ : /web2/ }).waitFor();
+  await page.getByRole("heading", { name: "tidy on web2" }).waitFor();
+  await page.keyboard.press("n");
+  await page.getByRole("region", { name: "Log" }).getByText("Read-only file system").waitFor();
   expect(await hosts.evaluate(table => table.scrollWidth - table.clientWidth)).toBe(0);
   expect(await page.getByTitle("What ran on web1").count()).toBe(0);
   await picture(page, "shared-run-failed");

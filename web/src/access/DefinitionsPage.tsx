@@ -5,7 +5,7 @@ import { saveFile } from "../platform.ts";
 import { Conflict, isOvertaken } from "../ui/Conflict.tsx";
 import { DiffView } from "../ui/DiffView.tsx";
 import { Icon } from "../ui/Icon.tsx";
-import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
+import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useKeptText } from "../ui/useKeptText.ts";
 import { loadYaml } from "../ui/yaml.ts";
 import { textOfDefinitions, withSources } from "./definitions.ts";
@@ -39,7 +39,6 @@ export function DefinitionsPage(): ReactNode {
       <RbacOffer />
       {stored.isPending && <Skeleton />}
       {stored.error && <Failure error={stored.error} retry={stored.refetch} />}
-      {stored.data === null && <Notice title="Upgrade this node to view definitions" />}
       {isApplied && <p role="status">Applied. The changes reach all nodes within seconds.</p>}
       {stored.data && (
         <Editor key={stored.data.version} stored={stored.data} onApplied={() => setApplied(true)} />

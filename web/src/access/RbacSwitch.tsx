@@ -47,7 +47,6 @@ function Preview({ onDone, onClose }: { onDone: () => void; onClose: () => void 
     <Dialog title="Turn on roles" onClose={onClose}>
       {status.isPending && <Skeleton />}
       {status.error && <Failure error={status.error} retry={status.refetch} />}
-      {status.data === null && <p role="alert">Upgrade all nodes first.</p>}
       {status.data?.enabled && <p>Roles are already on.</p>}
       {plan && <Effects plan={plan} />}
       {exposed.length > 0 && (

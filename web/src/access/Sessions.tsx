@@ -20,7 +20,6 @@ export function Sessions({ user }: { user: string }): ReactNode {
       await reload();
     },
   });
-  // Older nodes don't list them.
   if (sessions.data === null) return null;
   return (
     <section aria-label="Sessions">

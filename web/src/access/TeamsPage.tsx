@@ -42,7 +42,6 @@ export function TeamsPage(): ReactNode {
       <RbacOffer />
       {isPending && <Skeleton />}
       {error && <Failure error={error} retry={refetch} />}
-      {data === null && <Notice title="Upgrade this node to use teams" />}
       {isAdding && (
         <section className="team" aria-label="New team">
           <h2>New team</h2>

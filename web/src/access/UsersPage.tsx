@@ -37,7 +37,6 @@ export function UsersPage(): ReactNode {
       {users.data && <AddUser />}
       {users.isPending && <Skeleton />}
       {users.error && <Failure error={users.error} retry={users.refetch} />}
-      {users.data === null && <Notice title="Upgrade this node to list users" />}
       {users.data && found.length === 0 && (
         <Notice title={`No users match "${text}"`}>
           <p>Users appear here when they are added, first sign in, or are assigned a role.</p>

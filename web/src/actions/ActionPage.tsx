@@ -14,7 +14,6 @@ import { useActionPermissions, useCan, useCanEdit } from "../permissions.ts";
 import { ActionPolicies } from "../policies/ActionPolicies.tsx";
 import { PoolSelect } from "../pools/PoolSelect.tsx";
 import { ActionSchedules } from "../schedules/ActionSchedules.tsx";
-import { useSession } from "../session.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
 import { duration, parseSpan } from "../time/format.ts";
 import { Time } from "../time/Time.tsx";
@@ -199,10 +198,9 @@ const RECENT = 10;
 
 /** The last executions: each can fill in the form. */
 function Recent({ action, from }: { action: string; from: string | undefined }): ReactNode {
-  const { isOlder } = useSession();
   const { data } = useQuery({
     queryKey: ["recent", action],
-    queryFn: ({ signal }) => listExecutions({ action, tasks: true }, isOlder, { limit: RECENT, signal }),
+    queryFn: ({ signal }) => listExecutions({ action, tasks: true }, { limit: RECENT, signal }),
     enabled: useCan("execution_list") === true,
   });
   if (!data || data.rows.length === 0) return null;

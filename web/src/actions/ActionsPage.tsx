@@ -25,11 +25,10 @@ const RECENT_EXECUTIONS = 50;
 
 /** Returns the refs of the actions that the user has run last. */
 function useRecentActions(): string[] {
-  const { user, isOlder } = useSession();
+  const { user } = useSession();
   const { data } = useQuery({
     queryKey: ["recent", "of", user.name],
-    queryFn: ({ signal }) =>
-      listExecutions({ user: user.name }, isOlder, { limit: RECENT_EXECUTIONS, signal }),
+    queryFn: ({ signal }) => listExecutions({ user: user.name }, { limit: RECENT_EXECUTIONS, signal }),
     enabled: useCan("execution_list") === true,
   });
   const refs = data?.rows.map(row => row.action) ?? [];

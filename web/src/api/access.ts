@@ -7,9 +7,9 @@ import type { Query } from "./routes.ts";
 /** A user in the list. */
 export type ListedUser = api.User;
 
-/** Returns all users; `null` if the node is older. */
-export function listUsers(signal?: AbortSignal): Promise<ListedUser[] | null> {
-  return orMissing(request("GET /api/v1/users", { signal }));
+/** Returns all users. */
+export function listUsers(signal?: AbortSignal): Promise<ListedUser[]> {
+  return request("GET /api/v1/users", { signal });
 }
 
 /** Returns `true` if roles decide what users may do; otherwise everybody may do everything. */
@@ -51,7 +51,7 @@ export function checkUser(user: string, checks: Check[], signal?: AbortSignal): 
 /** A browser or a program in which a user is signed in. */
 export type UserSession = api.UserSession;
 
-/** Returns a user's sessions; `null` if the node is older. */
+/** Returns a user's sessions; `null` if there is no such user. */
 export function listSessions(user: string, signal?: AbortSignal): Promise<UserSession[] | null> {
   return orMissing(request("GET /api/v1/users/{name}/sessions", { path: { name: user }, signal }));
 }
@@ -72,10 +72,10 @@ export interface StoredDefinitions {
   version: string | null;
 }
 
-/** Returns what applies; `null` if the node is older. */
-export async function getDefinitions(signal?: AbortSignal): Promise<StoredDefinitions | null> {
-  const answer = await orMissing(send("GET /api/v1/rbac/definitions", { signal }));
-  return answer && { definitions: answer.body, version: answer.headers.get("ETag") };
+/** Returns what applies. */
+export async function getDefinitions(signal?: AbortSignal): Promise<StoredDefinitions> {
+  const answer = await send("GET /api/v1/rbac/definitions", { signal });
+  return { definitions: answer.body, version: answer.headers.get("ETag") };
 }
 
 export type DefinitionsCheck = api.RbacPreview;

@@ -14,7 +14,7 @@ export async function removeUser(name: string): Promise<void> {
   await request("DELETE /api/v1/users/{name}", { path: { name } });
 }
 
-/** Returns `null` for a name that only has roles, and if the node is older. */
+/** Returns `null` for a name that only has roles. */
 export function getAccount(name: string, signal?: AbortSignal): Promise<Account | null> {
   return orMissing(request("GET /api/v1/users/{name}/account", { path: { name }, signal }));
 }

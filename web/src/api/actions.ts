@@ -1,7 +1,8 @@
 import { randomName } from "../platform.ts";
 import type * as api from "./generated.ts";
+import { reportOlderNode } from "./olderNode.ts";
 import type { RawExecution } from "./raw.ts";
-import { ApiError, request } from "./request.ts";
+import { request } from "./request.ts";
 import { type Schemas, schemasOf } from "./schemas.ts";
 
 const SUMMARY = [
@@ -18,16 +19,8 @@ const SUMMARY = [
 export type ActionSummary = Pick<api.Action, (typeof SUMMARY)[number]>;
 
 /** Returns all actions, without their parameters. */
-export async function listActions(signal?: AbortSignal): Promise<ActionSummary[]> {
-  const list = (include_attributes: typeof SUMMARY) =>
-    request("GET /api/v1/actions", { query: { include_attributes }, signal });
-  try {
-    return await list(SUMMARY);
-  } catch (error) {
-    if (!(error instanceof ApiError && error.status === 400)) throw error;
-    // Nodes that are one release older know no internal actions.
-    return list(SUMMARY.filter(name => name !== "internal"));
-  }
+export function listActions(signal?: AbortSignal): Promise<ActionSummary[]> {
+  return request("GET /api/v1/actions", { query: { include_attributes: SUMMARY }, signal });
 }
 
 export interface Action extends api.Action {
@@ -35,6 +28,8 @@ export interface Action extends api.Action {
   parameters: Schemas;
   /** Names of the action's own parameters. */
   own: string[];
+  /** Names of the parameters that take selectors of registered hosts. */
+  hostParameters: string[];
 }
 
 export async function getAction(ref: string, signal?: AbortSignal): Promise<Action> {
@@ -42,7 +37,14 @@ export async function getAction(ref: string, signal?: AbortSignal): Promise<Acti
     request("GET /api/v1/actions/{ref}", { path: { ref }, signal }),
     request("GET /api/v1/actions/views/parameters/{ref}", { path: { ref }, signal }),
   ]);
-  return { ...action, parameters: schemasOf(all.parameters), own: Object.keys(action.parameters) };
+  // The form works without its choices of hosts.
+  if (!all.host_parameters) reportOlderNode();
+  return {
+    ...action,
+    parameters: schemasOf(all.parameters),
+    own: Object.keys(action.parameters),
+    hostParameters: all.host_parameters ?? [],
+  };
 }
 
 export type Choice = api.Choice;

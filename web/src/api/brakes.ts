@@ -1,6 +1,5 @@
 /** Mutes and suspensions, which keep enabled rules from firing. */
 import type * as api from "./generated.ts";
-import { orMissing } from "./missing.ts";
 import { request } from "./request.ts";
 import type { Body } from "./routes.ts";
 
@@ -14,11 +13,10 @@ export interface Brakes {
 
 export async function getBrakes(signal?: AbortSignal): Promise<Brakes> {
   const [mutes, suspensions] = await Promise.all([
-    orMissing(request("GET /api/v1/rulemutes", { signal })),
-    orMissing(request("GET /api/v1/rulesuspensions", { signal })),
+    request("GET /api/v1/rulemutes", { signal }),
+    request("GET /api/v1/rulesuspensions", { signal }),
   ]);
-  // Older nodes have neither.
-  return { mutes: mutes ?? [], suspensions: suspensions ?? [] };
+  return { mutes, suspensions };
 }
 
 export function createMute(body: Body<"POST /api/v1/rulemutes">): Promise<Mute> {

@@ -1,7 +1,6 @@
 import { conditionsOf, type Filter } from "./executions.ts";
 import type * as api from "./generated.ts";
 import { toJson } from "./json.ts";
-import { orMissing } from "./missing.ts";
 import { request } from "./request.ts";
 import { address, type Body } from "./routes.ts";
 
@@ -27,15 +26,13 @@ export function bulkCommand(origin: string, change: BulkChange, selection: BulkS
 
 export type BulkCount = api.BulkCount;
 
-/** Counts the executions that a change would concern; `null` if the node is older. */
+/** Counts the executions that a change would concern. */
 export function countBulk(
   change: BulkChange,
   selection: BulkSelection,
   signal?: AbortSignal,
-): Promise<BulkCount | null> {
-  return orMissing(
-    request("POST /api/v1/executions/bulk/count", { body: bodyOf(change, selection), signal }),
-  );
+): Promise<BulkCount> {
+  return request("POST /api/v1/executions/bulk/count", { body: bodyOf(change, selection), signal });
 }
 
 /** A change of many executions, on which the server works by itself. */

@@ -1,5 +1,4 @@
 import type * as api from "./generated.ts";
-import { orMissing } from "./missing.ts";
 import { request } from "./request.ts";
 
 /** The group of nodes, as the node that answers sees it. */
@@ -30,27 +29,8 @@ export type ClusterNode = api.ClusterNode;
 
 export type NodeState = api.ReportedNodeState;
 
-/** Returns all nodes. Those that are one release older say less about them. */
-export async function listNodes(status: ClusterStatus, signal?: AbortSignal): Promise<ClusterNode[]> {
-  const nodes = await orMissing(request("GET /api/v1/cluster/nodes", { signal }));
-  return (
-    nodes ??
-    status.members.map(member => {
-      const session = status.sessions.find(session => session.node === member.name);
-      return {
-        name: member.name,
-        address: member.address,
-        is_leader: status.leader === member.name,
-        is_voter: member.voter,
-        lag: member.lag,
-        is_up: session !== undefined && !session.suspended,
-        is_draining: session?.draining ?? false,
-        cordon: null,
-        roles: session?.roles ?? null,
-        state: null,
-      };
-    })
-  );
+export function listNodes(signal?: AbortSignal): Promise<ClusterNode[]> {
+  return request("GET /api/v1/cluster/nodes", { signal });
 }
 
 /** Whether the cluster can lose another machine. */
@@ -58,16 +38,15 @@ export type Redundancy = api.Redundancy;
 
 export const REDUNDANCY_KEY = ["cluster redundancy"];
 
-/** Returns null if a node of an earlier release answers. */
-export function getRedundancy(signal?: AbortSignal): Promise<Redundancy | null> {
-  return orMissing(request("GET /api/v1/cluster/redundancy", { signal }));
+export function getRedundancy(signal?: AbortSignal): Promise<Redundancy> {
+  return request("GET /api/v1/cluster/redundancy", { signal });
 }
 
 /** Executions that haven't completed. */
 export type Work = api.ClusterWork;
 
-export function getWork(signal?: AbortSignal): Promise<Work | null> {
-  return orMissing(request("GET /api/v1/cluster/work", { signal }));
+export function getWork(signal?: AbortSignal): Promise<Work> {
+  return request("GET /api/v1/cluster/work", { signal });
 }
 
 /** Makes another node the leader. */

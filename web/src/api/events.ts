@@ -1,6 +1,5 @@
 import type * as api from "./generated.ts";
-import { toJson } from "./json.ts";
-import { ApiError, request, requestAll, send } from "./request.ts";
+import { ApiError, OlderNodeError, request, requestAll, send } from "./request.ts";
 import { address, type Body, type Query } from "./routes.ts";
 import { type ObjectSchema, objectSchemaOf } from "./schemas.ts";
 
@@ -57,13 +56,7 @@ export type EventStatus = Event["status"];
 type FlowDecisions = Partial<Pick<api.TriggerInstanceRow, "is_suppressed" | "is_deferred">>;
 
 /** An event in a list. */
-export interface EventRow
-  extends Omit<api.TriggerInstanceRow, "fired" | "failed" | keyof FlowDecisions>,
-    FlowDecisions {
-  /** Numbers of executions that rules started, and of their failures; nodes that are one release older don't tell. */
-  fired: number | null;
-  failed: number | null;
-}
+export type EventRow = Omit<api.TriggerInstanceRow, keyof FlowDecisions> & FlowDecisions;
 
 export interface EventFilter {
   trigger?: string | undefined;
@@ -112,11 +105,9 @@ export async function listEvents(
   signal?: AbortSignal,
 ): Promise<EventPage> {
   const { body, headers } = await send(LIST, { query: queryOf(filter, after), signal });
-  // Nodes that are one release older send whole events, and don't know `after`.
-  const rows = body.map(event =>
-    "about" in event ? event : { ...event, about: toJson(event.payload), fired: null, failed: null },
-  );
-  const isFull = !filter.text && rows.length === PAGE_SIZE && rows[0]?.fired !== null;
+  const rows = body.filter(event => "about" in event);
+  if (rows.length < body.length) throw new OlderNodeError();
+  const isFull = !filter.text && rows.length === PAGE_SIZE;
   return { rows, next: headers.get("X-Next") ?? (isFull ? (rows.at(-1)?.id ?? null) : null) };
 }
 

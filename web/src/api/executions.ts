@@ -1,8 +1,7 @@
 import { randomName } from "../platform.ts";
 import type * as api from "./generated.ts";
-import * as older from "./older.ts";
 import { type RawExecution, rowOfExecution } from "./raw.ts";
-import { request, send } from "./request.ts";
+import { OlderNodeError, request, send } from "./request.ts";
 import { address, type Body, type Query } from "./routes.ts";
 import type { Status } from "./status.ts";
 
@@ -85,7 +84,7 @@ export interface Page {
   next: string | null;
 }
 
-/** Returns the row of a list's entry or an event. Nodes that are one release older send whole executions. */
+/** Returns the row of a list's entry or an event. The events of older nodes have whole executions. */
 export function rowOf(body: api.ExecutionEntry): Row {
   if (!("is_workflow" in body)) return rowOfExecution(body);
   const { task } = body;
@@ -163,15 +162,12 @@ export interface ListOptions {
   signal?: AbortSignal;
 }
 
-/** Returns a page of a list. `isOlder` says that the node is one release older. */
-export async function listExecutions(
-  filter: Filter,
-  isOlder: boolean,
-  options: ListOptions = {},
-): Promise<Page> {
+/** Returns a page of a list. */
+export async function listExecutions(filter: Filter, options: ListOptions = {}): Promise<Page> {
   const { limit = PAGE_SIZE, after, signal } = options;
-  if (isOlder) return older.list(filter, { ...options, limit });
   const { body, headers } = await send(LIST, { query: { ...queryOf(filter), after, limit }, signal });
+  // A node without rows also ignores most conditions.
+  if (body.some(entry => !("is_workflow" in entry))) throw new OlderNodeError();
   const rows = body.map(rowOf);
   // The server searches a part of the executions at a time: such a page may be empty.
   if (filter.text || filter.over) return { rows, total: null, next: headers.get("X-Next") };
@@ -203,7 +199,7 @@ export function getHistogram(
 /** How many executions of each action there were, by time. */
 export type ActionCounts = Pick<api.Histogram, "end" | "bars">;
 
-/** Counts the executions since a moment by action, also those of tasks. Nodes that are one release older count by status. */
+/** Counts the executions since a moment by action, also those of tasks. */
 export function countByAction(since: number, status: Status[], signal?: AbortSignal): Promise<ActionCounts> {
   const conditions = conditionsOf({ after: since, status, tasks: true });
   return request(HISTOGRAM, { query: { ...conditions, by: "action" }, signal });
@@ -216,11 +212,6 @@ export function getExecution(id: string, signal?: AbortSignal): Promise<RawExecu
     query: { exclude_attributes: ["result"] },
     signal,
   });
-}
-
-export async function getHosts(id: string, signal?: AbortSignal): Promise<string[]> {
-  const query = { include_attributes: ["hosts" as const] };
-  return (await request("GET /api/v1/executions/{id}", { path: { id }, query, signal })).hosts ?? [];
 }
 
 /** Largest result that is shown; longer ones are downloaded. */
@@ -332,6 +323,9 @@ export function getFilterValues(
   return request("GET /api/v1/executions/views/filters", { query: { types }, signal });
 }
 
-export function getFailure(id: string, signal: AbortSignal): Promise<api.FailureSummary> {
+/** The cause of a failure, as the node has summarized it. */
+export type Failure = api.FailureSummary;
+
+export function getFailure(id: string, signal: AbortSignal): Promise<Failure> {
   return request("GET /api/v1/executions/{id}/failure", { path: { id }, signal });
 }

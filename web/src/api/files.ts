@@ -14,7 +14,7 @@ export function uploadFile(action: string, file: File, signal: AbortSignal): Pro
   return request("POST /api/v1/files", { query: { action, name: file.name }, file, signal });
 }
 
-/** Returns the files of an execution and its tasks. Older nodes have none. */
+/** Returns the files of an execution and its tasks. */
 export async function listFiles(id: string, signal?: AbortSignal): Promise<api.ExecutionFile[]> {
   return (await orMissing(request("GET /api/v1/executions/{id}/files", { path: { id }, signal }))) ?? [];
 }

@@ -1245,6 +1245,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/executions/{id}/table": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the state of each host or other item of an execution, by step.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_table"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/executions/{id}/test": {
         parameters: {
             query?: never;
@@ -4458,6 +4478,8 @@ export interface components {
             parameters: {
                 [key: string]: unknown;
             };
+            /** @description The parameters that take selectors of registered hosts, such as `group:web`. Releases before 0.6.0 omit this field. */
+            host_parameters?: string[] | null;
         };
         /** @description The people who may run an action, besides administrators. */
         ActionShares: {
@@ -4753,6 +4775,11 @@ export interface components {
             /** @description The first 100 failures. */
             failures: components["schemas"]["BulkFailure"][];
         };
+        /**
+         * @description The state of a cell. Of several attempts that share a cell, the first in this order is shown.
+         * @enum {string}
+         */
+        CellState: "running" | "not_started" | "succeeded" | "skipped" | "failed" | "unknown" | "waiting";
         /** @enum {string} */
         ChangedCollection: "actions" | "keys" | "packs" | "policies" | "rules" | "sensor_states" | "sensortypes" | "triggerinstances" | "triggertypes";
         ChangedFile: {
@@ -4780,6 +4807,11 @@ export interface components {
         Choices: {
             choices: components["schemas"]["Choice"][];
         };
+        /**
+         * @description The occasion on which a step runs, if it isn't a main step.
+         * @enum {string}
+         */
+        CleanupKind: "on_failure" | "finally";
         /**
          * @description A part of a cluster that has members of its own.
          * @enum {string}
@@ -5304,6 +5336,12 @@ export interface components {
         ExecutionParameters: {
             [key: string]: unknown;
         } | string;
+        /** @description An execution that is linked to another by a re-run. */
+        ExecutionRerunLink: {
+            id: string;
+            status: components["schemas"]["Status"];
+            start_timestamp: string;
+        };
         /** @description An execution as lists and timelines show it, without its result and the resources that it ran with. */
         ExecutionRow: {
             id: string;
@@ -5334,6 +5372,30 @@ export interface components {
             task: components["schemas"]["ExecutionTask"] | null;
             /** @description Every status that the execution has had, oldest first. */
             log: components["schemas"]["StatusChange"][];
+        };
+        /** @description The state of each host or other item after an execution and the executions that it continues. */
+        ExecutionTable: {
+            /** @description The steps in order. A nested list or a child workflow has a column for each of its steps. */
+            columns: components["schemas"]["TableColumn"][];
+            /** @description A page of the rows, in the order of their states, with failures first. Empty if there are no items or hosts. */
+            rows: components["schemas"]["TableRow"][];
+            /**
+             * Format: uint64
+             * @description Number of rows that the query selects, on all pages.
+             */
+            total: number;
+            /** @description Number of all rows by state, whatever the query. It has only the states that occur. */
+            counts: {
+                [key: string]: number;
+            };
+            /** @description `true` if there are rows, and all of them are hosts. */
+            has_only_hosts: boolean;
+            /** @description The execution of which this one is a re-run. */
+            rerun_of?: components["schemas"]["ExecutionRerunLink"] | null;
+            /** @description The re-runs of this execution and of its re-runs, oldest first. The table doesn't include their work. */
+            reruns: components["schemas"]["ExecutionRerunLink"][];
+            /** @description A sentence for each thing that the table leaves out. Usually empty. */
+            omissions: string[];
         };
         /** @description Place of an execution in its parent workflow. */
         ExecutionTask: {
@@ -5376,6 +5438,11 @@ export interface components {
             name: string;
             cause: string | null;
         };
+        /**
+         * @description The part of a workflow that has failed.
+         * @enum {string}
+         */
+        FailureOrigin: "transition" | "fail_command";
         /** @description The cause of a failure, with secrets masked. For a workflow, it describes the first failed task, even a nested one. */
         FailureSummary: {
             /** @description One line. */
@@ -5384,6 +5451,8 @@ export interface components {
             tasks: string[];
             /** Format: int64 */
             exit_code: number | null;
+            /** @description For an HTTP action: the URL without credentials and query, after the method if one was given. */
+            request?: string | null;
             /** @description The last lines, as a terminal would show them. */
             stdout: string;
             stderr: string;
@@ -5391,6 +5460,8 @@ export interface components {
             hosts: components["schemas"]["FailedHost"][];
             /** @description Set if a task of `on_failure` or `finally` has failed, also in a nested workflow. */
             has_failed_cleanup?: boolean;
+            /** @description Set if the workflow failed outside of its tasks' actions. */
+            origin?: components["schemas"]["FailureOrigin"] | null;
         };
         /** @enum {string} */
         FileChangeKind: "added" | "changed" | "removed";
@@ -5532,6 +5603,7 @@ export interface components {
             can_test: boolean;
             /** @description Null unless a run with the policy `action.concurrency.host` has locked the host. */
             lock: components["schemas"]["HostLock"] | null;
+            last_test?: components["schemas"]["LastLoginTest"] | null;
         };
         HostKey: {
             /** @description As `ssh-keygen -l` prints it: `SHA256:…`. */
@@ -5733,6 +5805,16 @@ export interface components {
             /** @description Owner of a key in the user scope. */
             user?: string | null;
         };
+        /** @description The latest test of a host's login. A change of its address, port, user or key discards the test. */
+        LastLoginTest: {
+            at: string;
+            /** @description The node that made the test. */
+            node: string;
+            /** @description Absent if the login worked. */
+            failed_step?: components["schemas"]["LoginStep"] | null;
+            /** @description The message of that step, if the caller may test the login. */
+            cause?: string | null;
+        };
         /** @description A user whom roles will limit. */
         LimitedUser: {
             name: string;
@@ -5756,6 +5838,37 @@ export interface components {
              * @description In bytes.
              */
             size: number;
+        };
+        /** @description The machine and the account that a host's name stands for. */
+        ListedHost: {
+            id: string;
+            name: string;
+            created_at: string;
+            /** @description The host's name by default. */
+            address?: string | null;
+            /** Format: uint16 */
+            port?: number | null;
+            user?: string | null;
+            /** @default [] */
+            groups: string[];
+            /** @description Name of the stored SSH key with which Squall logs in. */
+            key?: string | null;
+            /** @description The manifest that manages the host, or `inventory:NAME`. */
+            source?: string | null;
+            /**
+             * @description The keys with which the host may identify itself.
+             * @default []
+             */
+            host_keys: components["schemas"]["HostKey"][];
+            /** @description The key that the host presented at the last connection, if it was rejected. */
+            rejected_key?: components["schemas"]["HostKey"] | null;
+            maintenance?: components["schemas"]["Maintenance"] | null;
+            last_test?: components["schemas"]["LastLoginTest"] | null;
+            /**
+             * @description The host is locked, because work that has ended may still run there.
+             * @default false
+             */
+            has_kept_lock: boolean;
         };
         /** @description The request of an execution. */
         LiveAction: {
@@ -5947,6 +6060,8 @@ export interface components {
             execution: string;
             /** @description Name of the execution's task in its workflow. */
             task: string | null;
+            /** @description The host of an execution that has exactly one. With several, and in a playbook, each line begins with `[HOST] `. */
+            host?: string | null;
             timestamp: string;
             output_type: components["schemas"]["OutputType"];
             /**
@@ -6725,17 +6840,35 @@ export interface components {
              */
             undelivered: number;
             last_error: string | null;
+            coverage?: components["schemas"]["RouteCoverage"] | null;
+        };
+        /** @description The way in which a route treats one action. */
+        RouteCoverage: {
+            /** @description Set if the route reports the action's failures, whoever starts it. */
+            reports_failures: boolean;
+            /** @description Values for the route's file that add the action. Absent if the route reports it already, or if no values would help. */
+            widened?: components["schemas"]["RouteScope"] | null;
         };
         /**
          * @description An event that a route can report.
          * @enum {string}
          */
         RouteEvent: "failed" | "recovered" | "late" | "approval" | "redundancy" | "node";
+        /** @description The fields of a route that select the work on which it reports. */
+        RouteScope: {
+            packs: components["schemas"]["NamePattern"][];
+            actions: components["schemas"]["NamePattern"][];
+        };
         RouteTest: {
             delivered: boolean;
             /** @description The reason why the sample wasn't delivered. */
             error?: string | null;
         };
+        /**
+         * @description The state of a row as a whole. Rows are sorted in this order.
+         * @enum {string}
+         */
+        RowState: "running" | "failed" | "unknown" | "waiting" | "incomplete" | "rolled_back" | "succeeded" | "skipped" | "not_started";
         /** @description A rule, which runs an action for each matching trigger instance. */
         Rule: {
             id: string;
@@ -7371,6 +7504,64 @@ export interface components {
         StatusChange: {
             timestamp: string;
             status: components["schemas"]["Status"];
+        };
+        /** @description The latest attempt of a step for a row. */
+        TableCell: {
+            state: components["schemas"]["CellState"];
+            /** @description The reason why it has failed or is unknown. */
+            cause?: string | null;
+            /** @description The execution whose log shows it. The hosts of one command or playbook share the execution and its times. */
+            execution?: string | null;
+            start_timestamp?: string | null;
+            /**
+             * Format: double
+             * @description Set once it has ended.
+             */
+            elapsed_seconds?: number | null;
+            /**
+             * Format: uint32
+             * @description Number of earlier attempts, including those before a re-run.
+             */
+            retries?: number;
+            /** @description Set for a failure that the workflow allows. It doesn't decide the row's state. */
+            is_allowed?: boolean;
+            /** @description Set if it is from an execution that this one continues. */
+            is_earlier?: boolean;
+        };
+        /** @description A step, or a task of another kind of workflow. */
+        TableColumn: {
+            /** @description Unique in the table. It is spelled as in a re-run, such as `patch.install`. */
+            path: string;
+            /** @description The last part of the path. */
+            name: string;
+            /** @description Path of the nested list or child workflow that has the step. */
+            group?: string | null;
+            /** @description Set for a step of a cleanup, and for a task to which only failures lead. */
+            cleanup?: components["schemas"]["CleanupKind"] | null;
+            /** @description Set if the step runs once for all rows, as an approval does, or if it has failed before it got to its rows. */
+            once?: components["schemas"]["TableCell"] | null;
+            /** @description Number of its cells in all rows, by state. */
+            counts: {
+                [key: string]: number;
+            };
+        };
+        /** @description A host or another item. */
+        TableRow: {
+            /** @description Unique in the table. An item that is unknown, or may be secret, is named by its place, such as `patch[3]`. */
+            name: string;
+            is_host: boolean;
+            state: components["schemas"]["RowState"];
+            /** @description Path of the step that explains the state: the first that has failed, is unknown, is under way or hasn't run. */
+            step?: string | null;
+            /** @description The reason why the row has failed, is unknown, or was left out of its group. */
+            cause?: string | null;
+            /**
+             * @description The state of the steps of `on_failure` for this row, taken together. Absent if none has started for it, or if a
+             *     re-run has repeated its steps since.
+             */
+            rollback?: components["schemas"]["CellState"] | null;
+            /** @description One for each column. Null where the step doesn't apply to this row. */
+            cells: (components["schemas"]["TableCell"] | null)[];
         };
         Tag: {
             name: string;
@@ -8107,6 +8298,7 @@ export type BulkChange = components['schemas']['BulkChange'];
 export type BulkCount = components['schemas']['BulkCount'];
 export type BulkFailure = components['schemas']['BulkFailure'];
 export type BulkOperation = components['schemas']['BulkOperation'];
+export type CellState = components['schemas']['CellState'];
 export type ChangedCollection = components['schemas']['ChangedCollection'];
 export type ChangedFile = components['schemas']['ChangedFile'];
 export type ChangedResource = components['schemas']['ChangedResource'];
@@ -8114,6 +8306,7 @@ export type ChatRoute = components['schemas']['ChatRoute'];
 export type CheckState = components['schemas']['CheckState'];
 export type Choice = components['schemas']['Choice'];
 export type Choices = components['schemas']['Choices'];
+export type CleanupKind = components['schemas']['CleanupKind'];
 export type ClusterComponent = components['schemas']['ClusterComponent'];
 export type ClusterMember = components['schemas']['ClusterMember'];
 export type ClusterNode = components['schemas']['ClusterNode'];
@@ -8151,13 +8344,16 @@ export type ExecutionEntry = components['schemas']['ExecutionEntry'];
 export type ExecutionFile = components['schemas']['ExecutionFile'];
 export type ExecutionFilterValues = components['schemas']['ExecutionFilterValues'];
 export type ExecutionParameters = components['schemas']['ExecutionParameters'];
+export type ExecutionRerunLink = components['schemas']['ExecutionRerunLink'];
 export type ExecutionRow = components['schemas']['ExecutionRow'];
+export type ExecutionTable = components['schemas']['ExecutionTable'];
 export type ExecutionTask = components['schemas']['ExecutionTask'];
 export type Expectation = components['schemas']['Expectation'];
 export type ExportedPack = components['schemas']['ExportedPack'];
 export type ExportedTest = components['schemas']['ExportedTest'];
 export type ExpressionLanguage = components['schemas']['ExpressionLanguage'];
 export type FailedHost = components['schemas']['FailedHost'];
+export type FailureOrigin = components['schemas']['FailureOrigin'];
 export type FailureSummary = components['schemas']['FailureSummary'];
 export type FileChangeKind = components['schemas']['FileChangeKind'];
 export type FileDifference = components['schemas']['FileDifference'];
@@ -8188,8 +8384,10 @@ export type InstanceStatus = components['schemas']['InstanceStatus'];
 export type Invocation = components['schemas']['Invocation'];
 export type KeyRotation = components['schemas']['KeyRotation'];
 export type KeyValuePair = components['schemas']['KeyValuePair'];
+export type LastLoginTest = components['schemas']['LastLoginTest'];
 export type LimitedUser = components['schemas']['LimitedUser'];
 export type ListedFile = components['schemas']['ListedFile'];
+export type ListedHost = components['schemas']['ListedHost'];
 export type LiveAction = components['schemas']['LiveAction'];
 export type LiveActionEvent = components['schemas']['LiveActionEvent'];
 export type LoginCheck = components['schemas']['LoginCheck'];
@@ -8272,8 +8470,11 @@ export type RoleFile = components['schemas']['RoleFile'];
 export type RoleGrant = components['schemas']['RoleGrant'];
 export type RotationWalk = components['schemas']['RotationWalk'];
 export type Route = components['schemas']['Route'];
+export type RouteCoverage = components['schemas']['RouteCoverage'];
 export type RouteEvent = components['schemas']['RouteEvent'];
+export type RouteScope = components['schemas']['RouteScope'];
 export type RouteTest = components['schemas']['RouteTest'];
+export type RowState = components['schemas']['RowState'];
 export type Rule = components['schemas']['Rule'];
 export type RuleAction = components['schemas']['RuleAction'];
 export type RuleActivity = components['schemas']['RuleActivity'];
@@ -8330,6 +8531,9 @@ export type SshKey = components['schemas']['SshKey'];
 export type SsoStatus = components['schemas']['SsoStatus'];
 export type Status = components['schemas']['Status'];
 export type StatusChange = components['schemas']['StatusChange'];
+export type TableCell = components['schemas']['TableCell'];
+export type TableColumn = components['schemas']['TableColumn'];
+export type TableRow = components['schemas']['TableRow'];
 export type Tag = components['schemas']['Tag'];
 export type Team = components['schemas']['Team'];
 export type TestFailure = components['schemas']['TestFailure'];
@@ -11520,6 +11724,37 @@ export interface operations {
             };
         };
     };
+    get_executions_id_table: {
+        parameters: {
+            query?: {
+                /** @description Number of rows: 100 by default, at most 1,000. */
+                limit?: number;
+                /** @description Number of rows to skip. */
+                offset?: number;
+                /** @description The state of a row as a whole. Rows are sorted in this order. */
+                state?: "running" | "failed" | "unknown" | "waiting" | "incomplete" | "rolled_back" | "succeeded" | "skipped" | "not_started";
+                /** @description Only rows whose name contains this text, in any case. */
+                q?: string;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the state of each host or other item of an execution, by step. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExecutionTable"];
+                };
+            };
+        };
+    };
     get_executions_id_test: {
         parameters: {
             query?: never;
@@ -11670,6 +11905,12 @@ export interface operations {
             query?: {
                 /** @description Ref of an action, which needn't exist. If it is a team's and the caller may run it, the team's hosts are listed. */
                 action?: string;
+                /** @description Words that must all occur in the selector, in any case. */
+                q?: string;
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
             };
             header?: never;
             path?: never;
@@ -11693,6 +11934,12 @@ export interface operations {
             query?: {
                 /** @description Only the hosts of this group. */
                 group?: string;
+                /** @description Words that must all occur in the host's selectors, login or state, in any case. */
+                q?: string;
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
             };
             header?: never;
             path?: never;
@@ -11706,7 +11953,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Host"][];
+                    "application/json": components["schemas"]["ListedHost"][];
                 };
             };
         };
@@ -14012,6 +14259,8 @@ export interface operations {
                 /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
                 id?: string;
                 pack?: string;
+                /** @description The ref of an action. Each route then has `coverage`. */
+                coverage_of?: string;
             };
             header?: never;
             path?: never;

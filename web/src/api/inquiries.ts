@@ -1,8 +1,8 @@
 import type * as api from "./generated.ts";
-import { ApiError, request } from "./request.ts";
+import { ApiError, OlderNodeError, request } from "./request.ts";
 import { type ObjectSchema, objectSchemaOf } from "./schemas.ts";
 
-/** A question that an execution asks people. Nodes that are one release older omit what only rows have. */
+/** A question that an execution asks people. One that is read by its ID lacks what only rows have. */
 export type Inquiry = Omit<api.Inquiry & Partial<api.InquiryRow>, "schema"> & { schema: ObjectSchema };
 
 export function inquiryOf(entry: api.InquiryEntry): Inquiry {
@@ -22,8 +22,10 @@ const HISTORY_LENGTH = 20;
 /** Returns the last inquiries that completed, the newest first. */
 export async function listCompletedInquiries(signal?: AbortSignal): Promise<Inquiry[]> {
   const query = { limit: HISTORY_LENGTH, view: "row", state: "completed" };
-  // Nodes that are one release older ignore the state.
-  return (await request(LIST, { query, signal })).map(inquiryOf).filter(inquiry => inquiry.completed_at);
+  const inquiries = (await request(LIST, { query, signal })).map(inquiryOf);
+  // A node that ignores the state lists the pending ones.
+  if (inquiries.some(inquiry => !inquiry.completed_at)) throw new OlderNodeError();
+  return inquiries;
 }
 
 /** Returns an inquiry. If it has completed and no list has it, the error says what became of it. */

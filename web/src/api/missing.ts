@@ -1,6 +1,6 @@
 import { ApiError } from "./request.ts";
 
-/** Returns `null` instead of the answer if there is no such resource, or no such path on an older node. */
+/** Returns `null` instead of the answer if there is no such resource. */
 export async function orMissing<T>(answer: Promise<T>): Promise<T | null> {
   try {
     return await answer;

@@ -1,13 +1,11 @@
 /** Messages that haven't reached their receivers. */
 import type * as api from "./generated.ts";
-import { orMissing } from "./missing.ts";
 import { request } from "./request.ts";
 
 export type UnsentMessage = api.UnsentMessage;
 
 export async function listUnsentMessages(signal?: AbortSignal): Promise<UnsentMessage[]> {
-  // Older nodes don't list them.
-  return (await orMissing(request("GET /api/v1/outbox", { signal }))) ?? [];
+  return await request("GET /api/v1/outbox", { signal });
 }
 
 export async function retryMessage(id: string): Promise<void> {

@@ -30,9 +30,9 @@ export function getPackNodes(ref: string, signal?: AbortSignal): Promise<PackNod
   return request("GET /api/v1/packs/{ref}/nodes", { path: { ref }, signal });
 }
 
-/** Returns the state of each installed pack on all nodes together; `null` if the node is older. */
-export function listPackStates(signal?: AbortSignal): Promise<Record<string, PackState> | null> {
-  return orMissing(request("GET /api/v1/packs/views/states", { signal }));
+/** Returns the state of each installed pack on all nodes together. */
+export function listPackStates(signal?: AbortSignal): Promise<Record<string, PackState>> {
+  return request("GET /api/v1/packs/views/states", { signal });
 }
 
 /** A pack in the index. */
@@ -86,7 +86,7 @@ export function createPack(ref: string, description?: string): Promise<Pack> {
   return request("POST /api/v1/packs", { body: { ref, description, edition: 2, least_permissions: true } });
 }
 
-/** Returns the files that were edited since the installation; `null` if the node is older. */
+/** Returns the files that were edited since the installation; `null` if the node doesn't have the pack. */
 export function getDrift(ref: string, signal?: AbortSignal): Promise<api.ChangedFile[] | null> {
   return orMissing(request("GET /api/v1/packs/{ref}/drift", { path: { ref }, signal }));
 }
@@ -99,7 +99,7 @@ export interface PackTree {
   version: string | null;
 }
 
-/** Returns names and sizes of the files; `null` if the node is older. */
+/** Returns names and sizes of the files; `null` if the node doesn't have the pack. */
 export async function getTree(ref: string, signal?: AbortSignal): Promise<PackTree | null> {
   const answer = await orMissing(send("GET /api/v1/packs/{ref}/tree", { path: { ref }, signal }));
   return answer && { files: answer.body.files, version: answer.headers.get("ETag") };
@@ -178,17 +178,17 @@ export async function changeConfig(
 /** What other packs have that uses a pack, by ref. */
 export type Dependents = api.PackDependents;
 
-/** Returns what would fail without a pack; `null` if the node is older. */
+/** Returns what would fail without a pack; `null` if the node doesn't have the pack. */
 export function getDependents(ref: string, signal?: AbortSignal): Promise<Dependents | null> {
   return orMissing(request("GET /api/v1/packs/{ref}/dependents", { path: { ref }, signal }));
 }
 
 export type PackSetup = api.PackSetup;
 
-/** Returns the icon and missing configuration of each pack, by ref. Older nodes don't tell. */
+/** Returns the icon and missing configuration of each pack, by ref. */
 export async function listPackSetups(signal?: AbortSignal): Promise<Map<string, PackSetup>> {
-  const setups = await orMissing(request("GET /api/v1/packs/views/setup", { signal }));
-  return new Map(setups?.map(setup => [setup.pack, setup]));
+  const setups = await request("GET /api/v1/packs/views/setup", { signal });
+  return new Map(setups.map(setup => [setup.pack, setup]));
 }
 
 /** Returns `true` for the source of a pack that was uploaded, or created in the UI. */

@@ -50,7 +50,7 @@ export type Permitted = api.PermitExecution;
 
 export type Permits = api.PolicyPermits;
 
-/** Returns who runs under a concurrency policy and who waits; `null` if the node is older. */
+/** Returns who runs under a concurrency policy and who waits; `null` if there is no such policy. */
 export function getPermits(ref: string, signal?: AbortSignal): Promise<Permits | null> {
   return orMissing(request("GET /api/v1/policies/{ref}/permits", { path: { ref }, signal }));
 }

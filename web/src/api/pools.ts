@@ -1,5 +1,4 @@
 import type * as api from "./generated.ts";
-import { orMissing } from "./missing.ts";
 import { request } from "./request.ts";
 
 export type Pool = api.Pool;
@@ -7,9 +6,9 @@ export type Pool = api.Pool;
 /** The pool of executions that name none. */
 export const DEFAULT_POOL = "default";
 
-/** Returns all pools. Nodes that are one release older have none. */
+/** Returns all pools. */
 export async function listPools(signal?: AbortSignal): Promise<Pool[]> {
-  return (await orMissing(request("GET /api/v1/pools", { signal }))) ?? [];
+  return await request("GET /api/v1/pools", { signal });
 }
 
 /** Returns `true` if executions wait for a pool that has no runner. An idle pool may be scaled to zero on purpose. */

@@ -1,8 +1,6 @@
 import type { Row, Task } from "./executions.ts";
-import { faultOf } from "./fault.ts";
 import type * as api from "./generated.ts";
 import { toJson } from "./json.ts";
-import { isFailed } from "./status.ts";
 import { isFields, isFile } from "./values.ts";
 
 /** An execution in StackStorm's form, as single requests and the event stream show it. Empty fields are absent. */
@@ -67,7 +65,7 @@ function taskOf(raw: RawExecution): Task | null {
   return chain?.name ? { name: chain.name, instance: raw.id, item: null } : null;
 }
 
-/** Returns what lists show of an execution. */
+/** Returns what lists show of an execution, without the cause of a failure: `getFailure` has that. */
 export function rowOfExecution(raw: RawExecution): Row {
   return {
     id: raw.id,
@@ -78,7 +76,7 @@ export function rowOfExecution(raw: RawExecution): Row {
       raw.action?.runner_type === "approval"
         ? String(namedParameters(raw.parameters).title ?? "")
         : aboutParameters(raw.parameters),
-    error: isFailed(raw.status) ? (faultOf(raw.result)?.summary ?? null) : null,
+    error: null,
     started: Date.parse(raw.start_timestamp),
     ended: raw.end_timestamp ? Date.parse(raw.end_timestamp) : null,
     user: raw.context?.user ?? "",

@@ -5,9 +5,9 @@ import { request } from "./request.ts";
 export type RbacPlan = api.RbacPlan;
 export type LimitedUser = api.LimitedUser;
 
-/** Returns the state of RBAC, with the effect of turning it on; `null` if the node is older. */
-export function getRbacStatus(signal?: AbortSignal): Promise<api.RbacStatus | null> {
-  return orMissing(request("GET /api/v1/rbac/switch", { signal }));
+/** Returns the state of RBAC, with the effect of turning it on. */
+export function getRbacStatus(signal?: AbortSignal): Promise<api.RbacStatus> {
+  return request("GET /api/v1/rbac/switch", { signal });
 }
 
 export async function enableRbac(allowNodeUser: boolean): Promise<void> {

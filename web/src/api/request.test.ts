@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { request } from "./request.ts";
+import { orMissing } from "./missing.ts";
+import { OlderNodeError, request } from "./request.ts";
 
 afterEach(() => vi.unstubAllGlobals());
 
@@ -13,10 +14,12 @@ it("takes the missing permission from its field", async () => {
   await expect(requestAnswered(403, body)).rejects.toMatchObject({ status: 403, permission: "rule_list" });
 });
 
-it("finds the missing permission in the message of an older node", async () => {
-  const body = JSON.stringify({ faultstring: `User "ana" doesn't have required permission "rule_list"` });
-  await expect(requestAnswered(403, body)).rejects.toMatchObject({ permission: "rule_list" });
-  await expect(requestAnswered(400, body)).rejects.toMatchObject({ permission: null });
+it("never takes a path that an older node lacks for a missing resource", async () => {
+  const lacking = JSON.stringify({ faultstring: "The resource could not be found." });
+  await expect(orMissing(requestAnswered(404, lacking))).rejects.toBeInstanceOf(OlderNodeError);
+  expect(await orMissing(request("GET /api/v1/inquiries/{id}", { path: { id: "gone" } }))).toBeNull();
+  const unknown = JSON.stringify({ faultstring: 'Resource with a reference or id "a.b" not found' });
+  expect(await orMissing(requestAnswered(404, unknown))).toBeNull();
 });
 
 it("reports the status of a response that isn't the API's", async () => {

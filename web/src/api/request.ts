@@ -41,6 +41,21 @@ export class ApiError extends Error {
   }
 }
 
+/** A request that the node can't answer, because it runs an older release than this page. */
+export class OlderNodeError extends ApiError {
+  constructor() {
+    super(501, "A node of an older release answered. Try again once all nodes are upgraded.");
+  }
+}
+
+/** The text with which every release answers a path that it lacks. */
+const NO_SUCH_PATH = "The resource could not be found.";
+
+function lacksPath(route: string, { status, message }: ApiError): boolean {
+  // StackStorm has the same text for an inquiry that doesn't exist.
+  return status === 404 && message === NO_SUCH_PATH && !route.includes("/inquiries/{id}");
+}
+
 interface CommonOptions {
   headers?: Record<string, string>;
   signal?: AbortSignal | undefined;
@@ -100,7 +115,7 @@ async function fetchResponse(route: string, options: AnyOptions): Promise<Respon
   }
   const error = errorOf(response, await response.text());
   if (response.status === 401) onUnauthorized();
-  throw error;
+  throw lacksPath(route, error) ? new OlderNodeError() : error;
 }
 
 async function fetchJson<T>(route: string, options: AnyOptions): Promise<Answer<T>> {
@@ -147,15 +162,13 @@ function errorOf({ status, headers }: Response, text: string): ApiError {
   };
   const message = textOf("faultstring") ?? `The server returned status ${status}.`;
   const retryAfter = Number(headers.get("Retry-After"));
-  // Nodes that are one release older name the permission only in the message.
-  const named = status === 403 ? /permission "(\w+)"/.exec(message)?.[1] : undefined;
   return new ApiError(
     status,
     message,
     headers.get("X-Request-ID"),
     retryAfter > 0 ? retryAfter : null,
     textOf("field"),
-    textOf("permission") ?? named,
+    textOf("permission"),
   );
 }
 

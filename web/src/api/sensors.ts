@@ -27,7 +27,7 @@ export async function restartSensor(ref: string): Promise<void> {
 
 export type SensorLine = api.SensorLine;
 
-/** Returns the last lines that a sensor has printed; `null` if the node is older. */
+/** Returns the last lines that a sensor has printed; `null` if there is no such sensor. */
 export async function getSensorOutput(ref: string, signal?: AbortSignal): Promise<SensorLine[] | null> {
   const answer = await orMissing(request("GET /api/v1/sensortypes/{ref}/output", { path: { ref }, signal }));
   return answer?.lines ?? null;

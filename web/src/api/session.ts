@@ -1,6 +1,5 @@
 import type * as api from "./generated.ts";
-import * as older from "./older.ts";
-import { ApiError, request } from "./request.ts";
+import { request } from "./request.ts";
 
 export interface User {
   name: string;
@@ -14,8 +13,6 @@ export interface Session {
   /** `null` while nobody has signed in. */
   user: User | null;
   ways: { password: boolean; singleSignOn: boolean };
-  /** The node is one release older: see `older.ts`. */
-  isOlder: boolean;
 }
 
 function sessionOf(body: api.BrowserSession): Session {
@@ -28,22 +25,12 @@ function sessionOf(body: api.BrowserSession): Session {
       expires: user.expires === null ? null : Date.parse(user.expires),
     },
     ways: { password: ways.password, singleSignOn: ways.sso },
-    isOlder: false,
   };
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof ApiError && error.status === 404;
 }
 
 /** Returns who is signed in, and the ways to sign in. */
 export async function readSession(): Promise<Session> {
-  try {
-    return sessionOf(await request("GET /auth/v1/session"));
-  } catch (error) {
-    if (isMissing(error)) return older.readSession();
-    throw error;
-  }
+  return sessionOf(await request("GET /auth/v1/session"));
 }
 
 /** The header in which a password is sent. */
@@ -55,12 +42,7 @@ export function basic(name: string, password: string): string {
 /** Signs in. The browser gets the session as a cookie that scripts can't read. */
 export async function signIn(name: string, password: string): Promise<Session> {
   const headers = { Authorization: basic(name, password) };
-  try {
-    return sessionOf(await request("POST /auth/v1/session", { headers }));
-  } catch (error) {
-    if (isMissing(error)) return older.signIn(headers);
-    throw error;
-  }
+  return sessionOf(await request("POST /auth/v1/session", { headers }));
 }
 
 /** Replaces the session by one that ends later. */

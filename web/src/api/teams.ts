@@ -4,9 +4,9 @@ import { request } from "./request.ts";
 
 export type Team = api.Team;
 
-/** Returns the teams that the user may see; `null` if the node is older. */
-export function listTeams(signal?: AbortSignal): Promise<Team[] | null> {
-  return orMissing(request("GET /api/v1/teams", { signal }));
+/** Returns the teams that the user may see. */
+export function listTeams(signal?: AbortSignal): Promise<Team[]> {
+  return request("GET /api/v1/teams", { signal });
 }
 
 export function getTeam(name: string): Promise<Team | null> {

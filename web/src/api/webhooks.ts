@@ -26,14 +26,14 @@ export function webhookAddress(url: string): string {
   return `${location.origin}/api/v1/webhooks/${url}`;
 }
 
-/** Returns the URLs that have rules or settings. Older nodes have no settings. */
+/** Returns the URLs that have rules or settings. */
 export async function listWebhooks(signal?: AbortSignal): Promise<Webhook[]> {
   const [triggers, allSettings] = await Promise.all([
     request("GET /api/v1/webhooks", { signal }),
-    orMissing(requestAll("GET /api/v1/webhooksettings", { signal })),
+    requestAll("GET /api/v1/webhooksettings", { signal }),
   ]);
   const webhooks = new Map<string, Webhook>(
-    allSettings?.map(settings => [settings.url, { url: settings.url, settings }]),
+    allSettings.map(settings => [settings.url, { url: settings.url, settings }]),
   );
   for (const trigger of triggers) {
     const url = webhookUrlOf(trigger);
@@ -42,7 +42,7 @@ export async function listWebhooks(signal?: AbortSignal): Promise<Webhook[]> {
   return [...webhooks.values()].sort((a, b) => a.url.localeCompare(b.url));
 }
 
-/** Returns the latest rejected deliveries, newest first. Older nodes record none. */
+/** Returns the latest rejected deliveries, newest first. */
 export async function listRejections(url: string, signal?: AbortSignal): Promise<api.RejectedDelivery[]> {
   return (await orMissing(request("GET /api/v1/webhookrejections/{url}", { path: { url }, signal }))) ?? [];
 }

@@ -1,7 +1,6 @@
 import { type Row, rowOf } from "./executions.ts";
 import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
-import * as older from "./older.ts";
 import { request, send } from "./request.ts";
 import { isStatus, type Status } from "./status.ts";
 
@@ -26,6 +25,8 @@ export interface WorkflowTask {
   executions: Row[];
   /** How many items have which status; `null` for a task without items. */
   items: ItemCounts | null;
+  /** Number of the items that a completed task has never started. */
+  unstartedItems?: number;
   /**
    * The transitions that led here, with the numbers of the instances that they came from. Orquesta names them
    * `TASK__tNUMBER`, and Mistral `TASK`.
@@ -62,10 +63,8 @@ const EMPTY: Workflow = {
 /** Reads a workflow and those below it down to `depth`, or only the tasks that have changed since. */
 export async function getWorkflow(
   id: string,
-  isOlder: boolean,
   options: { depth?: number; changedSince?: string; signal?: AbortSignal } = {},
 ): Promise<Workflow> {
-  if (isOlder) return (await orMissing(older.getWorkflow(id, options.signal))) ?? EMPTY;
   const { depth, changedSince, signal } = options;
   const body = await orMissing(
     request("GET /api/v1/executions/{id}/workflow", {
@@ -105,6 +104,7 @@ export function taskOf(body: api.WorkflowTask, executions: Row[]): WorkflowTask 
     ended: time(body.ended) ?? latest?.ended ?? null,
     executions,
     items,
+    unstartedItems: body.item_counts?.null,
     before: body.before ?? {},
     isSkipped: body.skipped ?? undefined,
     workflow: body.workflow ? workflowOf(body.workflow) : null,

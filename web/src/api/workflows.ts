@@ -79,7 +79,7 @@ export async function saveParameters(
 }
 
 /** Returns `true` for a workflow that is one file with a list of steps. */
-export function hasSteps({ entry_point, metadata_file }: StoredAction): boolean {
+export function hasSteps({ entry_point, metadata_file }: StoredAction | api.ActionSnapshot): boolean {
   return metadata_file === `actions/${entry_point}`;
 }
 

@@ -21,7 +21,7 @@ export function WorkCounts({ work }: { work: Work }): ReactNode {
         ))}
       </ul>
       {found.includes("pending") && found.includes("paused") && (
-        <p className="quiet-text">A workflow counts as paused while its task needs approval.</p>
+        <p className="quiet-text">A workflow counts as paused while it waits for approval.</p>
       )}
       {work.oldest && (
         <p>

@@ -20,7 +20,7 @@ export const groupQuery = queryOptions({
   queryFn: async ({ client, signal }) => {
     const status = await getClusterStatus(signal);
     client.setQueryData(STATUS_KEY, status);
-    return { status, nodes: await listNodes(status, signal) };
+    return { status, nodes: await listNodes(signal) };
   },
   refetchInterval: INTERVAL,
 });

@@ -37,7 +37,7 @@ export class SecretKeys {
   /** Stores a secret, and returns the expression that reads it. The key is new, so a failed save changes no schedule. */
   async store(parameter: string, value: string): Promise<string> {
     const ref = `${this.pack}.${this.rule}`;
-    const team = (await listTeams())?.find(team => team.packs.includes(this.pack));
+    const team = (await listTeams()).find(team => team.packs.includes(this.pack));
     const name = withinPatterns(`${ref}.${parameter}_${randomName().slice(0, 6)}`, team?.keys ?? []);
     try {
       await setKey("system", { name, value, secret: true, description: `For the rule ${ref}` }, null);

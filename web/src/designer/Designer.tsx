@@ -215,6 +215,7 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
             {analysis && (
               <Canvas
                 drawing={analysis.drawing}
+                hasSteps={analysis.language === "steps"}
                 task={selected}
                 edge={search.edge}
                 problems={inspection.problems}

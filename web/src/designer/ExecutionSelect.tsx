@@ -4,7 +4,6 @@ import type { ReactNode } from "react";
 import { listExecutions } from "../api/executions.ts";
 import { wordFor } from "../api/status.ts";
 import { useCan } from "../permissions.ts";
-import { useSession } from "../session.ts";
 import { clock, date } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
 
@@ -17,10 +16,9 @@ export function ExecutionSelect({ label, action }: { label: string; action: stri
   const chosen = route.useSearch().run;
   const navigate = route.useNavigate();
   const zone = useZone();
-  const { isOlder } = useSession();
   const { data } = useQuery({
     queryKey: ["recent", action],
-    queryFn: ({ signal }) => listExecutions({ action, tasks: true }, isOlder, { limit: MAX_RUNS, signal }),
+    queryFn: ({ signal }) => listExecutions({ action, tasks: true }, { limit: MAX_RUNS, signal }),
     enabled: useCan("execution_list") === true,
   });
   const rows = data?.rows ?? [];

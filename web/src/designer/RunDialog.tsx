@@ -7,11 +7,10 @@ import { actionQuery } from "../catalog/actions.ts";
 import { parseForm, runFields, textsOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { randomName } from "../platform.ts";
-import { useSession } from "../session.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { st2Command } from "../ui/commands.ts";
 import { Dialog } from "../ui/Dialog.tsx";
-import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
+import { Failure, Skeleton } from "../ui/Notice.tsx";
 
 interface Props {
   /** Ref of the workflow. */
@@ -28,7 +27,6 @@ interface Props {
 /** Runs the workflow as it is saved, or the text in the editor without saving it. */
 export function RunDialog({ action, draft, initial, isQuick, onClose }: Props): ReactNode {
   const navigate = useNavigate();
-  const { isOlder } = useSession();
   const known = useQuery(actionQuery(action));
   const fields = useMemo(() => (known.data ? runFields(known.data) : []), [known.data]);
   // A double click runs it once.
@@ -40,11 +38,10 @@ export function RunDialog({ action, draft, initial, isQuick, onClose }: Props): 
     onError: () => setKey(randomName()),
   });
   const { mutate } = running;
-  const isSupported = !(isOlder && draft !== null);
   const isLoaded = known.data !== undefined;
   // biome-ignore lint/correctness/useExhaustiveDependencies: later, the user sends the form.
   useEffect(() => {
-    if (!isQuick || !isLoaded || !isSupported) return;
+    if (!isQuick || !isLoaded) return;
     const { parameters, errors } = parseForm(fields, textsOf(fields, initial), initial);
     // Secrets of an earlier execution have to be typed again.
     const lacksSecret = fields.some(field => field.kind === "secret" && field.name in initial);
@@ -54,9 +51,8 @@ export function RunDialog({ action, draft, initial, isQuick, onClose }: Props): 
     <Dialog title={draft === null ? `Run ${action}` : `Run ${action} without saving`} onClose={onClose}>
       {known.error && <Failure error={known.error} retry={known.refetch} />}
       {known.isPending && <Skeleton />}
-      {!isSupported && <Notice title="Save the workflow first: this node can't run drafts" />}
       {known.data && !fields.some(field => field.isMain) && <p>This workflow has no inputs.</p>}
-      {known.data && isSupported && (
+      {known.data && (
         <ParameterForm
           fields={fields}
           initial={initial}

@@ -2,6 +2,7 @@ import { isolateHistory } from "@codemirror/commands";
 import { EditorView, type ViewUpdate } from "@codemirror/view";
 import { useQueryClient } from "@tanstack/react-query";
 import { type RefObject, useCallback, useEffect, useRef, useState } from "react";
+import { getActionFileSchema } from "../api/fileSchemas.ts";
 import { actionQuery, useLoadActions } from "../catalog/actions.ts";
 import { type Change, EditRefused } from "../definitions/changes.ts";
 import type { Source } from "../definitions/source.ts";
@@ -59,12 +60,14 @@ export function useEditor(options: Options): Editor {
         detail: schema.description ?? "",
       }));
     };
+    const loadFileSchema = () =>
+      client.fetchQuery({ queryKey: ["file schema"], queryFn: ({ signal }) => getActionFileSchema(signal) });
     const editor = createEditor(host.current, {
       label,
       text,
       isReadOnly,
       onUpdate: update => latest.current.onUpdate(update),
-      suggest: (text, at) => suggest(text, at, { ...latest.current, parametersOf }),
+      suggest: (text, at) => suggest(text, at, { ...latest.current, parametersOf, loadFileSchema }),
     });
     view.current = editor;
     return () => {

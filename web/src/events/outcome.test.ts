@@ -16,7 +16,6 @@ it.each<[Partial<EventRow>, string]>([
   [{ fired: 2, failed: 1 }, "2 executions, 1 failure"],
   [{ failed: 2 }, "2 failures"],
   [{}, "No rules fired"],
-  [{ fired: null, failed: null }, ""],
   [{ status: "pending" }, "Waiting for the rules engine"],
   [{ is_suppressed: true }, "Suppressed"],
   [{ fired: 1, is_suppressed: true }, "1 execution, some suppressed"],

@@ -6,7 +6,6 @@ const count = (number: number, one: string, many: string): string => `${number} 
 export function outcomeOf({ status, fired, failed, is_suppressed, is_deferred }: EventRow): string {
   if (status === "processing_failed") return "Not evaluated: a rule has an unknown operator";
   if (status !== "processed") return "Waiting for the rules engine";
-  if (fired === null || failed === null) return "";
   const parts = [
     ...(fired > 0 ? [count(fired, "execution", "executions")] : []),
     ...(failed > 0 ? [count(failed, "failure", "failures")] : []),

@@ -4,9 +4,9 @@ import type { ReactNode } from "react";
 import { getWait, type Row, type Wait } from "../api/executions.ts";
 import type { RawExecution } from "../api/raw.ts";
 import { groupOf, isFailed } from "../api/status.ts";
+import type { TableRow } from "../api/table.ts";
 import { Answer } from "../inquiries/Answer.tsx";
 import { useCan } from "../permissions.ts";
-import { useSession } from "../session.ts";
 import { exact } from "../time/format.ts";
 import { Lasting, Time } from "../time/Time.tsx";
 import { useZone } from "../time/zone.ts";
@@ -17,7 +17,7 @@ import { DefinitionChange } from "./Definition.tsx";
 import { Obstacle } from "./Obstacle.tsx";
 import { PendingInquiries } from "./PendingInquiries.tsx";
 import { executionQuery, findLastSuccess } from "./queries.ts";
-import { RerunFrom } from "./RerunFrom.tsx";
+import { useStepWord } from "./stepWord.ts";
 import { useItems } from "./timeline/useItems.ts";
 import { useFailure, useFault } from "./useFault.ts";
 import { canHideRejection, useRejection } from "./useRejection.ts";
@@ -29,6 +29,10 @@ interface Props {
   row: Row;
   /** The executions from the first task down to the one that decided. */
   path: Row[];
+  /** The table below has the failures of all hosts. */
+  isBrief: boolean;
+  /** The rows of the table that are loaded. */
+  items: TableRow[];
 }
 
 /** Says why an execution failed or waits, with what helps beside it. */
@@ -53,33 +57,35 @@ export function Cause(props: Props): ReactNode {
   );
 }
 
-function Failed({ raw, row, path }: Props): ReactNode {
+function Failed({ raw, row, path, isBrief, items }: Props): ReactNode {
+  const { Step } = useStepWord();
   const { task, outcome, summary, detail } = useFault(path.at(-1) ?? row);
-  const hosts = useFailure(row, true)?.hosts.map(host => host.name) ?? [];
+  const item = items.find(({ cells }) =>
+    cells.some(cell => cell?.execution && cell.execution === path.at(-1)?.id),
+  );
+  const hosts = useFailure(row).data?.hosts.map(host => host.name) ?? [];
   return (
-    <section className="cause" data-group="failed" aria-label="Cause">
+    <section className="cause" data-group="failed" data-is-brief={isBrief} aria-label="Cause">
       <h2>
-        {path.length > 0 || task ? "Task " : row.action}
-        <Path path={path} />
+        {path.length > 0 || task ? `${Step} ` : row.action}
+        <Path path={path} item={item?.name} />
         {path.length > 0 && task && " › "}
         {task} {outcome}
       </h2>
       {summary && <p className="cause-text">{summary}</p>}
-      {detail && <pre>{detail}</pre>}
-      {hosts.length > 1 && (
+      {detail && !isBrief && <pre>{detail}</pre>}
+      {hosts.length > 1 && !isBrief && (
         <p>
           {hosts.length} hosts failed: {hosts.join(", ")}
         </p>
       )}
-      <div className="cause-end">
-        <RerunFrom raw={raw} path={path} isMain />
-        <SinceSuccess raw={raw} row={row} />
-      </div>
+      <SinceSuccess raw={raw} row={row} />
     </section>
   );
 }
 
 function Rejection({ row }: { row: Row }): ReactNode {
+  const { Step } = useStepWord();
   const { data: approval, error, refetch } = useRejection(row);
   if (error) {
     return (
@@ -98,41 +104,44 @@ function Rejection({ row }: { row: Row }): ReactNode {
   return (
     <section className="cause" data-group="asking" aria-label="Rejection">
       <h2>
-        Task <Path path={[approval]} /> wasn't approved
+        {Step} <Path path={[approval]} /> wasn't approved
       </h2>
       <p className="cause-text">{approval.error}</p>
     </section>
   );
 }
 
-function Path({ path }: { path: Row[] }): ReactNode {
+/** `item` is the table's name for the outermost item on the path. */
+function Path({ path, item }: { path: Row[]; item?: string }): ReactNode {
+  const outermost = path.find(row => row.task?.item != null);
+  // The heading names the hosts anyway.
+  const label = (name: string): string => (path.at(-1)?.hosts?.includes(name) ? "" : ` (${name})`);
   return path.map((row, index) => (
     <span key={row.id}>
-      <Link to="." search={old => ({ ...old, task: row.id, line: undefined })}>
+      <Link to="." search={old => ({ ...old, task: row.id, host: undefined, line: undefined })}>
         {row.task?.name ?? row.action}
       </Link>
-      {row.task?.item != null && <ItemName row={row} />}
+      {row.task?.item != null &&
+        (row === outermost && item ? label(item) : <ItemName row={row} label={label} />)}
       {index < path.length - 1 && " › "}
     </span>
   ));
 }
 
-function ItemName({ row }: { row: Row }): ReactNode {
+function ItemName({ row, label }: { row: Row; label: (name: string) => string }): ReactNode {
   const { nameOf } = useItems(row.parent, row.task?.instance ?? "", true);
-  return ` (${nameOf(row)})`;
+  return label(nameOf(row));
 }
 
 /** Says what is different from the last time that the same action succeeded. */
 function SinceSuccess({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
-  const { isOlder } = useSession();
   const last = useQuery({
     queryKey: ["last success", row.id],
-    queryFn: ({ signal }) => findLastSuccess(row, isOlder, signal),
+    queryFn: ({ signal }) => findLastSuccess(row, signal),
     enabled: useCan("execution_list") === true,
     staleTime: Number.POSITIVE_INFINITY,
   });
   const before = useQuery({ ...executionQuery(last.data?.id ?? ""), enabled: !!last.data });
-  if (last.data === null) return <p>No previous successful execution.</p>;
   if (!last.data || !before.data) return null;
   const changes = changedParameters(before.data.parameters, raw.parameters);
   return (
@@ -153,7 +162,7 @@ function SinceSuccess({ raw, row }: { raw: RawExecution; row: Row }): ReactNode 
           ))}
         </ul>
       )}
-      {!isOlder && <DefinitionChange before={last.data.id} after={row.id} />}
+      <DefinitionChange before={last.data.id} after={row.id} />
     </div>
   );
 }
@@ -161,10 +170,11 @@ function SinceSuccess({ raw, row }: { raw: RawExecution; row: Row }): ReactNode 
 function Waiting({ raw, row, path }: Props): ReactNode {
   const decisive = path.at(-1) ?? row;
   const asks = decisive.status === "pending";
-  const task = decisive.task ? `Task ${decisive.task.name}` : "This execution";
+  const { Step } = useStepWord();
+  const task = decisive.task ? `${Step} ${decisive.task.name}` : "This execution";
   return (
     <section className="cause" data-group={asks ? "asking" : groupOf(row.status)} aria-label="Reason">
-      {asks && <h2>{task} is waiting for a response.</h2>}
+      {asks && <h2>{task} needs approval.</h2>}
       {asks && <Answer id={decisive.id} />}
       {!asks && row.status === "paused" && <Paused raw={raw} row={row} />}
       {!asks && row.status !== "paused" && <Start raw={raw} row={row} />}
@@ -174,10 +184,11 @@ function Waiting({ raw, row, path }: Props): ReactNode {
 
 function Paused({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   const { data } = useWait(row);
+  const { step } = useStepWord();
   const by = raw.context?.paused_by ? ` by ${raw.context.paused_by}` : "";
   return (
     <>
-      <h2>{`Paused${by}. No new tasks start until the workflow is resumed.`}</h2>
+      <h2>{`Paused${by}. No new ${step}s start until the workflow is resumed.`}</h2>
       {data?.reason === "pause" && data.message && <p className="cause-text">{data.message}</p>}
     </>
   );
@@ -210,7 +221,6 @@ function UnreachableHost({ row }: { row: Row }): ReactNode {
 /** Says when an execution can begin, and who is in its way. */
 function Start({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   const zone = useZone();
-  const { isOlder } = useSession();
   const due = row.started + (raw.delay ?? 0);
   const { data } = useWait(row);
   if (data?.window && data.until) return <ClosedWindow row={row} policy={data.window} until={data.until} />;
@@ -221,19 +231,16 @@ function Start({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   const policies = data?.policies ?? [];
   if (policies.length > 0)
     return policies.map(policy => <Policy key={policy.lock ?? policy.ref} policy={policy} />);
-  if (isOlder && row.status === "delayed") return <h2>Delayed by a concurrency policy.</h2>;
-  return <h2>{data || isOlder ? runnerWaitText(data?.pool) : "Waiting to start"}.</h2>;
+  return <h2>{data ? runnerWaitText(data.pool) : "Waiting to start"}.</h2>;
 }
 
 /** How often the place in the line is read. */
 const WAIT_INTERVAL = 5000;
 
 function useWait(row: Row) {
-  const { isOlder } = useSession();
   return useQuery({
     queryKey: ["wait", row.id, row.status],
     queryFn: ({ signal }) => getWait(row.id, signal),
-    enabled: !isOlder,
     refetchInterval: WAIT_INTERVAL,
   });
 }

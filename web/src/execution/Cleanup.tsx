@@ -2,44 +2,42 @@ import { useMutation, useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { forceCancel, type Row } from "../api/executions.ts";
-import { faultOf } from "../api/fault.ts";
 import { isCompleted, wordFor } from "../api/status.ts";
-import { isFields } from "../api/values.ts";
-import { CLEANUP_LABELS } from "../catalog/cleanup.ts";
 import { useActionPermissions } from "../permissions.ts";
-import { useSession } from "../session.ts";
 import { Confirm } from "../ui/Confirm.tsx";
 import { cleanupTasks } from "./cleanupTasks.ts";
-import { resultQuery, workflowQuery } from "./queries.ts";
-import { decisiveOf } from "./timeline/tasks.ts";
+import { workflowQuery } from "./queries.ts";
+import { useStepWord } from "./stepWord.ts";
+import { decisiveOf, isEarlier } from "./timeline/tasks.ts";
+import { useFailure } from "./useFault.ts";
 
 /** The state of a workflow's cleanup, apart from the outcome that led to it. */
 export function Cleanup({ row }: { row: Row }): ReactNode {
-  const { data: workflow } = useQuery(workflowQuery(row.id, useSession().isOlder));
+  const { data: workflow } = useQuery(workflowQuery(row.id));
   const sections = workflow && cleanupTasks(workflow.graph);
+  const { step } = useStepWord();
   const isOver = isCompleted(row.status);
-  const { data: result } = useQuery({
-    ...resultQuery(row.id, row.status),
-    enabled: isOver && !!sections?.size,
-  });
+  const { data: failure } = useFailure(row, isOver && row.status !== "succeeded" && !!sections?.size);
   if (!workflow || !sections?.size) return null;
-  const errors = isFields(result) && Array.isArray(result.errors) ? result.errors.filter(isFields) : [];
-  const fault = faultOf({ errors: errors.filter(error => error.cleanup) });
-  const begun = [...sections].flatMap(([name, section]) => {
+  const begun = [...sections.keys()].flatMap(name => {
     const task = workflow.tasks.findLast(task => task.name === name);
-    return task ? [{ task, section }] : [];
+    return task && !isEarlier(task, row) ? [task] : [];
   });
+  const causes = begun.flatMap(task => {
+    const cause = decisiveOf(task)?.error;
+    return cause ? [`${task.name}: ${cause}`] : [];
+  });
+  const fault = failure?.has_failed_cleanup ? (causes[0] ?? failure.cause) : null;
   const isRelevant = fault || row.status === "canceling" || (begun.length > 0 && row.status !== "succeeded");
   if (!isRelevant) return null;
   return (
     <section className="cause" data-group={fault ? "failed" : "waiting"} aria-label="Cleanup">
       <h2>{fault ? "Cleanup reported an error" : "Cleanup"}</h2>
-      {fault && <p className="cause-text">{[...fault.path, fault.summary].join(": ")}</p>}
-      {!fault && begun.length === 0 && <p>It starts once the running tasks have ended.</p>}
+      {fault && <p className="cause-text">{fault}</p>}
+      {!fault && begun.length === 0 && <p>It starts once the running {step}s have ended.</p>}
       <div className="cause-end">
-        {begun.map(({ task, section }) => (
+        {begun.map(task => (
           <p key={task.id}>
-            {CLEANUP_LABELS[section]}:{" "}
             <Link to="." search={old => ({ ...old, task: decisiveOf(task)?.id, line: undefined })}>
               {task.name}
             </Link>{" "}
@@ -71,7 +69,7 @@ function SkipButton({ row }: { row: Row }): ReactNode {
           onConfirm={skipping.mutate}
           onClose={() => setOpen(false)}
         >
-          <p>Cleanup tasks that haven't run yet are skipped.</p>
+          <p>The rest of the cleanup is skipped.</p>
         </Confirm>
       )}
     </>

@@ -1,10 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import { LARGEST_RESULT, type Row, resultAddress } from "../api/executions.ts";
+import { LARGEST_RESULT, resultAddress } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { groupOf, wordFor } from "../api/status.ts";
-import { useSession } from "../session.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
 import { clockWithMillis, date, duration } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
@@ -18,13 +17,12 @@ import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { Report } from "../ui/Report.tsx";
 import { DefinitionView } from "./Definition.tsx";
 import { EndedBy } from "./EndedBy.tsx";
-import { HostTable } from "./HostTable.tsx";
 import { LogView } from "./log/LogView.tsx";
 import { useLog } from "./log/useLog.ts";
 import { executionQuery, resultQuery } from "./queries.ts";
-import { RerunFrom } from "./RerunFrom.tsx";
-import { prefersReport, reportOf } from "./report.ts";
+import { isEmptyOutput, prefersReport, reportOf } from "./report.ts";
 import type { RunSearch, View } from "./search.ts";
+import { useHasResult } from "./useHasResult.ts";
 
 const NAMES: Record<View, string> = {
   log: "Log",
@@ -37,14 +35,13 @@ const NAMES: Record<View, string> = {
 interface Props {
   id: string;
   /** The execution that the page is about. */
-  root: RawExecution;
-  /** The tasks on the way to a selected one, if nothing else on the page leads to it. */
-  path: Row[];
+  rootId: string;
   search: RunSearch;
+  canClose: boolean;
 }
 
 /** Log, result and input of the selected execution. */
-export function Detail({ id, root, path, search }: Props): ReactNode {
+export function Detail({ id, ...rest }: Props): ReactNode {
   const execution = useQuery(executionQuery(id));
   const fault = blockingError(execution);
   if (fault) return <Failure error={fault} retry={execution.refetch} />;
@@ -57,39 +54,42 @@ export function Detail({ id, root, path, search }: Props): ReactNode {
   }
   return (
     <FileOwner value={id}>
-      <Views key={id} raw={execution.data} root={root} path={path} search={search} />
+      <Views key={id} raw={execution.data} {...rest} />
     </FileOwner>
   );
 }
 
-function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecution }): ReactNode {
-  const isRoot = raw.id === root.id;
+function Views({ raw, rootId, search, canClose }: Omit<Props, "id"> & { raw: RawExecution }): ReactNode {
+  const isRoot = raw.id === rootId;
   const row = rowOfExecution(raw);
   const onlyErrors = search.only === "errors";
   // A workflow writes nothing itself: its log is that of all tasks.
   const output = { id: row.id, below: row.isWorkflow, onlyErrors };
-  const log = useLog(output, search.show ? search.show === "log" : !row.isWorkflow);
+  const hasResult = useHasResult(raw, !search.show);
+  const opensOnLog = !row.isWorkflow || hasResult === false;
+  const log = useLog(output, search.show ? search.show === "log" : opensOnLog);
   // What an action returns says more than a log without lines.
-  const hasLog = !row.isWorkflow && !(log.isComplete && log.lines.length === 0 && !onlyErrors);
+  const hasLog = opensOnLog && !(log.isComplete && log.lines.length === 0 && !onlyErrors);
   const hasBegun = !["waiting", "asking"].includes(groupOf(row.status)) || row.isWorkflow;
   // People start a runbook for its result.
-  const isFinishedRunbook = row.status === "succeeded" && Boolean(raw.action?.title);
+  const isFinishedRunbook = row.status === "succeeded" && Boolean(raw.action?.title) && !row.isWorkflow;
   const usual: View = !hasBegun ? "input" : hasLog && !isFinishedRunbook ? "log" : "result";
   const view = search.show ?? usual;
-  const { isOlder } = useSession();
+  const [onlyHost] = !row.isWorkflow && raw.hosts?.length === 1 ? raw.hosts : [];
+  // The hosts of one execution share its log, in which their lines name them.
+  const isShared = raw.hosts ? raw.hosts.length > 1 : raw.action?.ref === "core.playbook";
+  const host = isShared && !row.isWorkflow ? search.host : undefined;
   const navigate = useNavigate({ from: "/executions/$id" });
   const showLog = (): void => void navigate({ search: old => ({ ...old, show: "log" }), replace: true });
   useKeys([{ key: "l", does: "Show log", run: showLog }]);
-  // Older nodes don't merge the logs of a workflow's tasks, nor keep former files.
-  const isMissing = (view: View): boolean =>
-    isOlder && (view === "definition" || (view === "log" && row.isWorkflow));
-  const views = (Object.keys(NAMES) as View[]).filter(view => !isMissing(view));
+  const views = Object.keys(NAMES) as View[];
   return (
     <section className="detail" aria-label={row.task?.name ?? row.action}>
       <header>
         <h2>
           <StatusIcon status={row.status} label />
           {isRoot ? (row.isWorkflow ? "Entire workflow" : row.action) : (row.task?.name ?? row.action)}
+          {!isRoot && onlyHost && ` on ${onlyHost}`}
           {!isRoot && (
             <Link to="/executions/$id" params={{ id: row.id }} title="Open this execution">
               {row.action}
@@ -98,11 +98,6 @@ function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecut
         </h2>
         {!isRoot && raw.pool && <span className="quiet-text">Pool {raw.pool}</span>}
         {!isRoot && <EndedBy raw={raw} />}
-        {path.at(-1)?.id === raw.id && (
-          <div className="detail-actions">
-            <RerunFrom raw={root} path={path} />
-          </div>
-        )}
         <nav className="tabs" aria-label="Views">
           {views.map(name => (
             <Link
@@ -117,9 +112,9 @@ function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecut
             </Link>
           ))}
         </nav>
+        {canClose && <Close />}
       </header>
-      {(view === "log" || view === "result") && <HostTable raw={raw} />}
-      {view === "log" && <LogView log={log} marked={search.line} />}
+      {view === "log" && <LogView key={host} log={log} marked={search.line} find={host && `[${host}]`} />}
       {view === "result" && <Result raw={raw} task={row.task?.name} />}
       {view === "input" && (
         <div className="scrolls">
@@ -129,6 +124,28 @@ function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecut
       {view === "definition" && <DefinitionView id={row.id} action={row.action} />}
       {view === "about" && <About raw={raw} />}
     </section>
+  );
+}
+
+function Close(): ReactNode {
+  const navigate = useNavigate({ from: "/executions/$id" });
+  const close = (): void =>
+    void navigate({
+      search: ({ as, state, q, page }) => ({ as, state, q, page }),
+      replace: true,
+      resetScroll: false,
+    });
+  useKeys([{ key: "Escape", does: "Close the log", run: close }]);
+  return (
+    <button
+      type="button"
+      className="button quiet detail-close"
+      aria-label="Close"
+      title="Close"
+      onClick={close}
+    >
+      <Icon name="close" />
+    </button>
   );
 }
 
@@ -150,6 +167,9 @@ function Result({ raw, task }: { raw: RawExecution; task: string | undefined }):
     return <Notice title={`The result is too large to display (${sizeText(size)})`}>{download}</Notice>;
   }
   if (result.data === null) return <Notice title={raw.end_timestamp ? "No result" : "No result yet"} />;
+  if (raw.liveaction.action_is_workflow && isEmptyOutput(result.data)) {
+    return <Notice title="This workflow returns no output" />;
+  }
   return (
     <div className="scrolls">
       <JsonView

@@ -1,9 +1,9 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import { type ReactNode, useRef, useState } from "react";
+import { lazy, type ReactNode, Suspense, useRef, useState } from "react";
 import { cancelExecution, changeStatus, type Row } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
-import { isCancelable, isCompleted } from "../api/status.ts";
+import { isCancelable, isCompleted, isFailed, type Status } from "../api/status.ts";
 import { useActionPermissions, useCan, useCanEdit } from "../permissions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
 import { Elapsed, Time } from "../time/Time.tsx";
@@ -14,18 +14,31 @@ import { CopyMenu } from "./CopyMenu.tsx";
 import { EndedBy } from "./EndedBy.tsx";
 import { HostLinks } from "./HostLinks.tsx";
 import { executionQuery } from "./queries.ts";
-import { RerunDialog } from "./RerunDialog.tsx";
+import type { Selection } from "./rerunChoices.ts";
 import { findWait } from "./waits.ts";
+
+const RerunDialog = lazy(async () => ({ default: (await import("./RerunDialog.tsx")).RerunDialog }));
 
 interface Props {
   raw: RawExecution;
   row: Row;
   /** The workflow waits for an inquiry, whether or not a user has paused it too. */
   awaitsResponse: boolean;
+  selection: Selection;
+}
+
+interface HeadProps extends Props {
+  /** `false` if the table has the hosts. */
+  listsHosts: boolean;
+}
+
+/** Returns the status that people see: a workflow that only waits for an approval isn't paused to them. */
+export function shownStatus(raw: RawExecution, awaitsResponse: boolean): Status {
+  return raw.status === "paused" && awaitsResponse && !raw.context?.paused_by ? "pending" : raw.status;
 }
 
 /** What ran, how it went, who or what began it, and what can be done now. */
-export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
+export function Head({ raw, row, awaitsResponse, selection, listsHosts }: HeadProps): ReactNode {
   const canEdit = useCanEdit(row.action);
   const canList = useCan("execution_list");
   // The action of a step is `WORKFLOW/STEP`.
@@ -43,8 +56,8 @@ export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
             {raw.action?.title || row.action}
           </Link>
         </h1>
-        <StatusText status={row.status} />
-        <Actions raw={raw} row={row} awaitsResponse={awaitsResponse} />
+        <StatusText status={shownStatus(raw, awaitsResponse)} />
+        <Actions raw={raw} row={row} awaitsResponse={awaitsResponse} selection={selection} />
         {row.isWorkflow && canEdit && (
           <Link
             className="button"
@@ -71,7 +84,7 @@ export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
             Pool <b>{raw.pool}</b>
           </span>
         )}
-        {raw.hosts && <HostLinks label={row.isWorkflow ? "For" : "On"} hosts={raw.hosts} />}
+        {raw.hosts && listsHosts && <HostLinks label={row.isWorkflow ? "For" : "On"} hosts={raw.hosts} />}
         {raw.skipped_hosts && <HostLinks label="Skipped (out of service):" hosts={raw.skipped_hosts} />}
         {raw.hosts && raw.approved_by && (
           <span>
@@ -131,7 +144,7 @@ function Starter({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   );
 }
 
-function Actions({ raw, row, awaitsResponse }: Props): ReactNode {
+function Actions({ raw, row, awaitsResponse, selection }: Props): ReactNode {
   const client = useQueryClient();
   // Without the event stream, the page would show the change only when it polls next.
   const refresh = () => client.invalidateQueries({ queryKey: executionQuery(row.id).queryKey });
@@ -202,30 +215,23 @@ function Actions({ raw, row, awaitsResponse }: Props): ReactNode {
         </button>
       )}
       {canRerun && (
-        <>
-          <Link className="button" to="/executions/$id/rerun" params={{ id: row.id }}>
-            <Icon name="edit" /> Re-run with changes
-          </Link>
-          <button type="button" className="button" onClick={() => setRerunning(true)}>
-            <Icon name="rerun" /> Re-run
-          </button>
-        </>
+        <button
+          type="button"
+          className={isFailed(row.status) ? "button primary" : "button"}
+          onClick={() => setRerunning(true)}
+        >
+          <Icon name="rerun" /> Re-run
+        </button>
       )}
       {isRerunning && (
-        <RerunDialog
-          id={row.id}
-          rerun={{}}
-          ofFailures={
-            row.status !== "succeeded" && !row.isWorkflow && raw.hosts?.length
-              ? { failedOnly: true }
-              : undefined
-          }
-          title={`Re-run ${row.action}?`}
-          onClose={() => setRerunning(false)}
-        >
-          This starts a new execution with the same parameters.
-          {row.isWorkflow && " The workflow runs from the beginning."}
-        </RerunDialog>
+        <Suspense>
+          <RerunDialog
+            raw={raw}
+            selection={selection}
+            canSteer={canSteer}
+            onClose={() => setRerunning(false)}
+          />
+        </Suspense>
       )}
     </div>
   );

@@ -3,14 +3,16 @@ import type { ReactNode } from "react";
 import type { Wait } from "../api/executions.ts";
 import { clock, date } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
+import { useStepWord } from "./stepWord.ts";
 
 /** The server's explanation of a wait, such as a pool without runners or a sealed Vault, with its deadline. */
 export function Obstacle({ wait, task }: { wait: Wait; task?: string }): ReactNode {
+  const { Step } = useStepWord();
   const zone = useZone();
   const until = wait.until ? Date.parse(wait.until) : null;
   return (
     <>
-      <h2>{task ? `Task ${task} can't start yet` : wait.message}</h2>
+      <h2>{task ? `${Step} ${task} can't start yet` : wait.message}</h2>
       {task && <p className="cause-text">{wait.message}</p>}
       {until && (
         <p>

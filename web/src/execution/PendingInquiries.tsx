@@ -18,10 +18,10 @@ export function PendingInquiries({ workflow, except }: Props): ReactNode {
   const below = data.filter(({ id, ancestors }) => id !== except && ancestors?.includes(workflow));
   if (below.length === 0) return null;
   return (
-    <section className="cause" data-group="asking" aria-label="Pending inquiries">
-      <h2>{except ? "Also waiting for a response" : "Waiting for a response"}</h2>
+    <section className="cause" data-group="asking" aria-label="Pending approvals">
+      <h2>{except ? "Also waiting for approval" : "Waiting for approval"}</h2>
       <InquiryLinks inquiries={below} />
-      <ListLimit list={data} name="inquiries" limit={MAX_INQUIRIES} />
+      <ListLimit list={data} name="approvals" limit={MAX_INQUIRIES} />
     </section>
   );
 }

@@ -4,8 +4,8 @@ import type { ReactNode } from "react";
 import { previewRerun, type Rerun } from "../api/executions.ts";
 import { Skeleton } from "../ui/Notice.tsx";
 import { RerunWarning } from "./RerunWarning.tsx";
-
-const MAX_LISTED = 20;
+import { taskTitle } from "./rerunChoices.ts";
+import { plannedSteps } from "./rerunPlan.ts";
 
 export function useRerunPreview(id: string, rerun: Rerun, enabled = true) {
   return useQuery({
@@ -24,20 +24,20 @@ export function RerunPreview({ id, rerun }: { id: string; rerun: Rerun }): React
   if (!data) return <Skeleton />;
   // An older node sends none.
   const { warnings = [] }: Partial<typeof data> = data;
-  const more = data.starts.length - MAX_LISTED;
   return (
     <>
-      <ul aria-label="Will run">
-        {data.starts.slice(0, MAX_LISTED).map(({ task, action, hosts, item }) => (
-          <li key={task ?? action}>
-            <code>{task ?? action}</code>
-            {hosts.length > 0 ? ` on ${hosts.join(", ")}` : item && ` for ${item}`}
-          </li>
-        ))}
-        {more > 0 && <li>and {more} more</li>}
-      </ul>
-      {data.later.length > 0 && <p>Tasks that may follow: {data.later.join(", ")}</p>}
-      {data.needs_approval && <p>The re-run needs a new approval.</p>}
+      <section className="rerun-plan">
+        <h2>Plan</h2>
+        <ul aria-label="Will run">
+          {plannedSteps(data.starts).map(({ name, targets }) => (
+            <li key={name}>
+              <b>{name}</b> {targets}
+            </li>
+          ))}
+        </ul>
+        {data.later.length > 0 && <p>May follow: {data.later.map(taskTitle).join(", ")}</p>}
+        {data.needs_approval && <p>The re-run needs a new approval.</p>}
+      </section>
       <RerunWarning text={warnings.join(" ")} />
     </>
   );

@@ -1,12 +1,10 @@
 import { useQueries } from "@tanstack/react-query";
 import type { ReactNode } from "react";
-import { useSession } from "../session.ts";
 import { workflowQuery } from "./queries.ts";
 
 /** Returns the server's warning about a re-run that continues these workflows from a task, such as `a.b`. */
 export function useRerunWarning(workflows: string[], task = ""): string | undefined {
-  const { isOlder } = useSession();
-  const read = useQueries({ queries: [...new Set(workflows)].map(id => workflowQuery(id, isOlder)) });
+  const read = useQueries({ queries: [...new Set(workflows)].map(id => workflowQuery(id)) });
   const isNamed = (name: string): boolean => task.split(/[.[]/).includes(name);
   return read
     .filter(({ data }) => data?.rerunWarningTasks?.some(isNamed) ?? true)

@@ -1,7 +1,7 @@
 import { type ReactNode, useId, useState } from "react";
 import type { Rerun } from "../api/executions.ts";
+import { RerunOption } from "./RerunOption.tsx";
 import { useRerunPreview } from "./RerunPreview.tsx";
-import "./rollbackChoice.css";
 
 type Choice = NonNullable<Rerun["afterRollback"]>;
 
@@ -41,14 +41,17 @@ export function RollbackChoice({ steps, choice, choose }: Rollback): ReactNode {
   const name = useId();
   if (!choice) return null;
   return (
-    <fieldset className="rollback-choice">
+    <fieldset className="rerun-choice">
       <legend>The cleanup ({steps.join(", ")}) may have undone earlier work</legend>
       {CHOICES.map(([value, label, help]) => (
-        <label key={value}>
-          <input type="radio" name={name} checked={choice === value} onChange={() => choose(value)} />
-          <span>{label}</span>
-          <small>{help}</small>
-        </label>
+        <RerunOption
+          key={value}
+          group={name}
+          label={label}
+          help={help}
+          isChosen={choice === value}
+          onChoose={() => choose(value)}
+        />
       ))}
     </fieldset>
   );

@@ -5,15 +5,17 @@ import { isFields } from "../api/values.ts";
 import { clock, date } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
 import { executionQuery } from "./queries.ts";
+import { useStepWord } from "./stepWord.ts";
 
 export const isCoreWait = (wait: Wait): boolean => wait.reason === "time" || wait.reason === "signal";
 
 /** The time or the signal that an execution of `core.wait` waits for. */
 export function WaitNotice({ row, wait }: { row: Row; wait: Wait }): ReactNode {
+  const { Step } = useStepWord();
   const zone = useZone();
   const parameters = useQuery(executionQuery(row.id)).data?.parameters;
   if (!wait.until) return null;
-  const subject = row.task ? `Task ${row.task.name} is waiting` : "Waiting";
+  const subject = row.task ? `${Step} ${row.task.name} is waiting` : "Waiting";
   const until = Date.parse(wait.until);
   const end = `${clock(until, zone)} on ${date(until, zone)}`;
   if (wait.reason === "time") return <h2>{`${subject} until ${end}.`}</h2>;

@@ -22,16 +22,16 @@ export const resultQuery = (id: string, status: string) =>
 const READ_DEPTH = 3;
 
 /** The tasks of a workflow. When it is read again, only what has changed is sent. */
-export const workflowQuery = (id: string, isOlder: boolean) =>
+export const workflowQuery = (id: string) =>
   queryOptions({
     queryKey: ["workflow", id],
     queryFn: async ({ client, signal }) => {
       const known = client.getQueryData<Workflow>(["workflow", id]);
       if (known?.asOf) {
-        const changed = await getWorkflow(id, isOlder, { changedSince: known.asOf, signal });
+        const changed = await getWorkflow(id, { changedSince: known.asOf, signal });
         return mergeWorkflow(known, changed);
       }
-      const workflow = await getWorkflow(id, isOlder, { depth: READ_DEPTH, signal });
+      const workflow = await getWorkflow(id, { depth: READ_DEPTH, signal });
       keepBelow(client, workflow);
       return workflow;
     },
@@ -54,11 +54,11 @@ const MAX_DEPTH = 20;
  * Follows a workflow down to the execution that explains its state: the one that made it fail, or that began last
  * of those that are under way. Returns the executions on the way, the deepest last.
  */
-export async function findDecisive(client: QueryClient, root: Row, isOlder: boolean): Promise<Row[]> {
+export async function findDecisive(client: QueryClient, root: Row): Promise<Row[]> {
   const path: Row[] = [];
   for (let parent = root; parent.isWorkflow && path.length < MAX_DEPTH; ) {
     const { tasks, graph } = await client.fetchQuery({
-      ...workflowQuery(parent.id, isOlder),
+      ...workflowQuery(parent.id),
       staleTime: 2000,
     });
     const cleanup = cleanupTasks(graph);
@@ -94,8 +94,8 @@ export async function findPath(client: QueryClient, root: string, id: string): P
 }
 
 /** Returns the newest execution of the same action that succeeded before this one. */
-export async function findLastSuccess(row: Row, isOlder: boolean, signal: AbortSignal): Promise<Row | null> {
+export async function findLastSuccess(row: Row, signal: AbortSignal): Promise<Row | null> {
   const filter = { action: row.action, status: ["succeeded" as const], tasks: true, before: row.started };
-  const page = await listExecutions(filter, isOlder, { limit: 1, signal });
+  const page = await listExecutions(filter, { limit: 1, signal });
   return page.rows[0] ?? null;
 }

@@ -29,3 +29,9 @@ export function prefersReport({ status, action }: RawExecution, result: unknown)
   if (status !== "succeeded" || action?.runner_type === "action-chain") return false;
   return Boolean(action?.title) || hasTableOrFile(result);
 }
+
+/** Returns `true` for the result of a workflow that has neither output nor errors. */
+export function isEmptyOutput(result: unknown): boolean {
+  const report = reportOf(result);
+  return isFields(report) && Object.keys(report).length === 0;
+}

@@ -1,9 +1,13 @@
+import { ROW_STATES, type RowSelection } from "../api/table.ts";
+
 /** What is selected on the page of an execution. */
-export interface RunSearch {
+export interface RunSearch extends RowSelection {
   /** Id of the task's execution. Without it, the page shows the cause of a failure, or what runs. */
   task?: string;
-  /** The tasks are shown as a graph instead of a timeline. */
-  as?: "graph";
+  /** The selected host, if the execution has several. */
+  host?: string;
+  /** Without it, the page shows the table if there are several items, and otherwise the timeline. */
+  as?: "timeline" | "graph";
   /** Stretch of the timeline that is shown, in milliseconds since the start, as `1500-2000`. */
   zoom?: string;
   /** `log`, `result`, … */
@@ -21,7 +25,12 @@ export function parseRunSearch(search: Record<string, unknown>): RunSearch {
   const parsed: RunSearch = {};
   const text = (name: string): string => String(search[name] ?? "");
   if (/^[0-9a-f]{24}$/.test(text("task"))) parsed.task = text("task");
-  if (search.as === "graph") parsed.as = "graph";
+  if (text("host")) parsed.host = text("host");
+  if (search.as === "timeline" || search.as === "graph") parsed.as = search.as;
+  const state = ROW_STATES.find(state => state === search.state);
+  if (state) parsed.state = state;
+  if (text("q")) parsed.q = text("q");
+  if (/^[1-9]\d{0,5}$/.test(text("page"))) parsed.page = Number(text("page"));
   const view = VIEWS.find(view => view === search.show);
   if (view) parsed.show = view;
   if (/^\d+(-\d+)?$/.test(text("line"))) parsed.line = text("line");

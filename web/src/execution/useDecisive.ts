@@ -1,6 +1,5 @@
 import { keepPreviousData, useQuery, useQueryClient } from "@tanstack/react-query";
 import type { Row } from "../api/executions.ts";
-import { useSession } from "../session.ts";
 import { findDecisive } from "./queries.ts";
 
 export const NO_PATH: Row[] = [];
@@ -17,11 +16,10 @@ export interface Decisive {
 /** Finds the task that explains the state of an execution. A workflow that has succeeded is shown as a whole. */
 export function useDecisive(row: Row): Decisive {
   const client = useQueryClient();
-  const { isOlder } = useSession();
   const hasDecisive = row.isWorkflow && row.status !== "succeeded";
   const { data, isPending, isPlaceholderData } = useQuery({
     queryKey: ["decisive", row.id, row.status],
-    queryFn: () => findDecisive(client, row, isOlder),
+    queryFn: () => findDecisive(client, row),
     enabled: hasDecisive,
     placeholderData: keepPreviousData,
   });

@@ -32,7 +32,7 @@ export function useFailedKeys(root: string, selected: string): void {
     if (task) void navigate({ search: old => ({ ...old, task, line: undefined }), replace: true });
   };
   useKeys([
-    { key: "n", does: "Next failed task", run: () => select(1) },
-    { key: "N", does: "Previous failed task", run: () => select(-1) },
+    { key: "n", does: "Next failure", run: () => select(1) },
+    { key: "N", does: "Previous failure", run: () => select(-1) },
   ]);
 }

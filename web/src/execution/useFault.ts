@@ -1,11 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
-import { getFailure, type Row } from "../api/executions.ts";
-import { type Fault, faultOf } from "../api/fault.ts";
-import { wordFor } from "../api/status.ts";
-import { useSession } from "../session.ts";
+import { type Failure, getFailure, type Row } from "../api/executions.ts";
 import { shortenPackPaths } from "../ui/packPaths.ts";
 import { findFailCaller } from "./failedTask.ts";
-import { resultQuery, workflowQuery } from "./queries.ts";
+import { workflowQuery } from "./queries.ts";
 
 /** Why an execution failed, in words. */
 export interface ShownFault {
@@ -13,53 +10,45 @@ export interface ShownFault {
   task: string | undefined;
   /** Follows the name of the task or action: `failed with exit code 3`. */
   outcome: string;
-  /** One line; empty until the result is known. */
+  /** One line; empty until the node has answered. */
   summary: string;
   detail: string | null;
 }
 
-/** Lines of the detail that are shown: the log has the rest. */
-const MAX_LINES = 20;
-
 /** Reads the node's summary of a failure, which covers results of any size, and all tasks of a workflow. */
-export function useFailure(row: Row, enabled: boolean) {
+export function useFailure({ id, status }: Pick<Row, "id" | "status">, enabled = true) {
   return useQuery({
-    queryKey: ["failure", row.id],
-    queryFn: ({ signal }) => getFailure(row.id, signal),
-    enabled: !useSession().isOlder && enabled,
-  }).data;
+    queryKey: ["failure", id, status],
+    queryFn: ({ signal }) => getFailure(id, signal),
+    enabled,
+  });
 }
 
-/** Reads from its result why an execution failed. */
+/** Puts the node's summary of a failure into the words of a heading and its text. */
 export function useFault(row: Row): ShownFault {
-  const result = useQuery(resultQuery(row.id, row.status));
-  const fault = faultOf(result.data);
-  const failure = useFailure(row, !result.isPending && !result.data);
-  const isCommand = fault?.origin === "fail command";
-  const workflow = useQuery({ ...workflowQuery(row.id, useSession().isOlder), enabled: isCommand });
+  const { data: failure, error } = useFailure(row);
+  // The node names the command itself, unless it is in a child workflow.
+  const isCommand = failure?.origin === "fail_command" && failure.tasks.every(task => task === "fail");
+  const workflow = useQuery({ ...workflowQuery(row.id), enabled: isCommand });
   const caller = isCommand ? findFailCaller(workflow.data?.tasks ?? [])?.name : undefined;
-  const missing = result.isPending ? "" : `${wordFor(row.status)} without an error message.`;
-  const summary = shortenPackPaths(fault?.summary ?? (failure?.cause || missing));
-  const detail = shortenPackPaths(
-    fault?.detail?.split("\n").slice(-MAX_LINES).join("\n") ?? (failure?.stderr || failure?.stdout || ""),
-  );
+  const unread = error ? `Couldn't load the cause: ${error.message}` : "";
+  const summary = shortenPackPaths(failure?.cause || row.error || unread);
+  const detail = shortenPackPaths(failure?.stderr || failure?.stdout || "");
   return {
-    task: caller ?? (row.isWorkflow ? fault?.path.join(" › ") || undefined : undefined),
-    outcome: caller
-      ? "ran the fail command"
-      : outcomeOf(row, fault, fault ? fault.exitCode : failure?.exit_code),
+    task: caller ?? (failure?.tasks.join(" › ") || undefined),
+    outcome: caller ? "ran the fail command" : outcomeOf(row, failure),
     summary,
-    detail: detail && detail.trim() !== summary ? detail : null,
+    detail: detail && !summary.endsWith(detail) ? detail : null,
   };
 }
 
-function outcomeOf(row: Row, fault: Fault | null, exitCode?: number | null): string {
-  if (fault?.origin === "transition") return "failed in a transition";
+function outcomeOf(row: Row, failure: Failure | undefined): string {
+  if (failure?.origin === "transition") return "failed in a transition";
   const verb = { timeout: "timed out", abandoned: "was abandoned" }[row.status as string] ?? "failed";
-  // For a workflow, the host is part of the task's path.
-  const [host, ...others] = row.isWorkflow ? [] : (fault?.hosts ?? []);
-  const place = host ? ` on ${host}` : "";
-  const code = exitCode ? ` with exit code ${exitCode}` : "";
+  // The hosts of a workflow may belong to several tasks.
+  const [host, ...others] = row.isWorkflow ? [] : (failure?.hosts ?? []);
+  const place = host ? ` on ${host.name}` : "";
+  const code = failure?.exit_code ? ` with exit code ${failure.exit_code}` : "";
   const more =
     others.length > 0 ? `, and on ${others.length} more ${others.length === 1 ? "host" : "hosts"}` : "";
   return verb + place + code + more;

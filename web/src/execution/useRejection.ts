@@ -1,7 +1,6 @@
 import { type UseQueryResult, useQuery } from "@tanstack/react-query";
 import { type Filter, listExecutions, type Row, readRows } from "../api/executions.ts";
 import { useCan } from "../permissions.ts";
-import { useSession } from "../session.ts";
 import { batched } from "./batch.ts";
 
 /** Rows that appear within this time share their requests, in milliseconds. */
@@ -23,7 +22,7 @@ async function listRejections(workflows: Row[]): Promise<Row[]> {
   const rows: Row[] = [];
   let after: string | null | undefined;
   for (let pages = 0; pages < MAX_PAGES && after !== null; pages++) {
-    const page = await listExecutions(filter, false, { after });
+    const page = await listExecutions(filter, { after });
     rows.push(...page.rows);
     after = page.next;
   }
@@ -55,11 +54,10 @@ export function canHideRejection(row: Row): boolean {
 
 /** Looks up the approval that wasn't granted in a completed workflow, or in one below it. */
 export function useRejection(workflow: Row): UseQueryResult<Row | null> {
-  const { isOlder } = useSession();
   return useQuery({
     queryKey: ["rejection", workflow.id],
     queryFn: async () => (await findRejections(workflow)).get(workflow.id) ?? null,
-    enabled: useCan("execution_list") === true && !isOlder,
+    enabled: useCan("execution_list") === true,
     staleTime: Number.POSITIVE_INFINITY,
     gcTime: CACHE_TTL,
   });

@@ -80,14 +80,14 @@ export const FilterBar = memo(function FilterBar({ search, histogram }: Props): 
         {other !== null && <option value={OTHER}>{other}</option>}
       </select>
       <Conditions search={search} set={set} />
-      <label className="with-tasks">
+      <label className="with-tasks" title="Also list the steps and tasks of workflows">
         <input
           type="checkbox"
           checked={search.tasks === "yes" || search.host !== undefined}
           disabled={search.host !== undefined}
           onChange={event => set({ tasks: event.target.checked ? "yes" : undefined } as Partial<ListSearch>)}
         />
-        Include tasks
+        Include steps
       </label>
     </search>
   );

@@ -2,7 +2,6 @@ import { useMutation } from "@tanstack/react-query";
 import { useRouter } from "@tanstack/react-router";
 import { memo, type ReactNode, useEffect, useRef, useState } from "react";
 import { saveFile } from "../platform.ts";
-import { useSession } from "../session.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { Icon } from "../ui/Icon.tsx";
 import { Menu } from "../ui/Menu.tsx";
@@ -80,7 +79,6 @@ function Share({ search }: { search: ListSearch }): ReactNode {
 }
 
 function Export({ search }: { search: ListSearch }): ReactNode {
-  const { isOlder } = useSession();
   const [count, setCount] = useState(0);
   const abort = useRef<AbortController>(null);
   useEffect(() => () => abort.current?.abort(), []);
@@ -88,7 +86,7 @@ function Export({ search }: { search: ListSearch }): ReactNode {
     mutationFn: (format: Format) => {
       setCount(0);
       abort.current = new AbortController();
-      return exportRows(toFilter(search, Date.now()), isOlder, format, abort.current.signal, setCount);
+      return exportRows(toFilter(search, Date.now()), format, abort.current.signal, setCount);
     },
     onSuccess: (file, format) => saveFile(file, `executions.${format}`),
   });

@@ -6,6 +6,6 @@ it("drops one condition at a time", () => {
   expect(ways).toEqual([
     { name: "Remove filter “Action: core.local”", search: { since: "6h", sort: "longest" } },
     { name: "Remove filter “Time: 6h”", search: { action: "core.local", sort: "longest" } },
-    { name: "Include tasks", search: { action: "core.local", since: "6h", sort: "longest", tasks: "yes" } },
+    { name: "Include steps", search: { action: "core.local", since: "6h", sort: "longest", tasks: "yes" } },
   ]);
 });

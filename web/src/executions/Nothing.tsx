@@ -2,7 +2,6 @@ import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { listExecutions } from "../api/executions.ts";
-import { useSession } from "../session.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { Notice } from "../ui/Notice.tsx";
 import { FIELDS, type Field, type ListSearch, toFilter } from "./search.ts";
@@ -40,19 +39,18 @@ export function waysOut(search: ListSearch): Omit<Way, "count">[] {
     return { name: `Remove filter “${names[field]}: ${value}”`, search: rest };
   });
   if (!search.tasks && !search.parent && !search.id && !search.host) {
-    ways.push({ name: "Include tasks", search: { ...search, tasks: "yes" } });
+    ways.push({ name: "Include steps", search: { ...search, tasks: "yes" } });
   }
   return ways;
 }
 
 function NothingMatches({ search }: { search: ListSearch }): ReactNode {
-  const { isOlder } = useSession();
   const navigate = useNavigate({ from: "/executions" });
   const { data: best } = useQuery({
     queryKey: ["ways out", search],
     queryFn: async ({ signal }) => {
       const count = async (way: Omit<Way, "count">): Promise<Way> => {
-        const page = await listExecutions(toFilter(way.search, Date.now()), isOlder, { limit: 1, signal });
+        const page = await listExecutions(toFilter(way.search, Date.now()), { limit: 1, signal });
         return { ...way, count: page.total ?? page.rows.length };
       };
       const ways = await Promise.all(waysOut(search).map(count));

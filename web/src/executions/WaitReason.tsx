@@ -4,7 +4,6 @@ import type { ReactNode } from "react";
 import type { Row, Wait } from "../api/executions.ts";
 import { groupOf } from "../api/status.ts";
 import { findWait, ordinal, runnerWaitText } from "../execution/waits.ts";
-import { useSession } from "../session.ts";
 import { useNow } from "../time/clock.ts";
 import { Time } from "../time/Time.tsx";
 
@@ -15,8 +14,7 @@ const INTERVAL = 5000;
 
 /** Says in a row of the list what an execution waits for. */
 export function WaitReason({ row }: { row: Row }): ReactNode {
-  const { isOlder } = useSession();
-  const isWaiting = !isOlder && ["waiting", "asking"].includes(groupOf(row.status));
+  const isWaiting = ["waiting", "asking"].includes(groupOf(row.status));
   const now = useNow(isWaiting);
   return isWaiting && now - row.started > SHORT_WAIT && <Reason row={row} />;
 }

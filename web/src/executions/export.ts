@@ -35,7 +35,6 @@ export function textOf(rows: Row[], format: Format, isFirst: boolean): string {
 /** Reads all pages of a list and returns them as a file. `onProgress` gets the number of rows so far. */
 export async function exportRows(
   filter: Filter,
-  isOlder: boolean,
   format: Format,
   signal: AbortSignal,
   onProgress: (count: number) => void,
@@ -44,7 +43,7 @@ export async function exportRows(
   const seen = new Set<string>();
   for (let after: string | null | undefined; after !== null; ) {
     const options = { after, signal };
-    const page: Page = await whenAllowed(() => listExecutions(filter, isOlder, options), signal);
+    const page: Page = await whenAllowed(() => listExecutions(filter, options), signal);
     const rows = page.rows.filter(row => !seen.has(row.id));
     for (const row of rows) seen.add(row.id);
     parts.push(textOf(rows, format, parts.length === 0));

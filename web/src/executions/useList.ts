@@ -5,7 +5,6 @@ import { listExecutions, type Row, readRows } from "../api/executions.ts";
 import { isCompleted } from "../api/status.ts";
 import type { Message } from "../live/connection.ts";
 import { useLive } from "../live/live.ts";
-import { useSession } from "../session.ts";
 import {
   applyChanges,
   catchUp,
@@ -23,13 +22,12 @@ import { type ListSearch, toFilter } from "./search.ts";
  * returns `true`, which has to be the same function each time. Otherwise they wait for `showFresh`.
  */
 export function useList(search: ListSearch, isPaused: boolean, canMove: () => boolean) {
-  const { isOlder } = useSession();
   const client = useQueryClient();
   const queryKey = useMemo(() => ["executions", search], [search]);
   const query = useInfiniteQuery({
     queryKey,
     queryFn: ({ pageParam, signal }) =>
-      listExecutions(toFilter(search, Date.now()), isOlder, { after: pageParam, signal }),
+      listExecutions(toFilter(search, Date.now()), { after: pageParam, signal }),
     initialPageParam: undefined as string | undefined,
     getNextPageParam: page => page.next ?? undefined,
     placeholderData: keepPreviousData,
@@ -73,24 +71,21 @@ export function useList(search: ListSearch, isPaused: boolean, canMove: () => bo
   const readAgain = useCallback(async () => {
     const filter = toFilter(search, Date.now());
     const pages = client.getQueryData<Pages>(queryKey);
-    // Durations grow, so the order changes everywhere. Older nodes send no single rows.
-    if (!pages || filter.longestFirst || isOlder) {
+    // Durations grow, so the order changes everywhere.
+    if (!pages || filter.longestFirst) {
       void refetch();
       return;
     }
     const open = rowsOf(pages).filter(row => !isCompleted(row.status));
     try {
-      const [first, others] = await Promise.all([
-        listExecutions(filter, isOlder),
-        readRows(open.map(row => row.id)),
-      ]);
+      const [first, others] = await Promise.all([listExecutions(filter), readRows(open.map(row => row.id))]);
       change(list => catchUp(list, first, others, filter));
       hasLost.current = isReading();
     } catch {
       // That says on the page what is wrong, and how old the rows are.
       void refetch();
     }
-  }, [change, client, isReading, queryKey, search, isOlder, refetch]);
+  }, [change, client, isReading, queryKey, search, refetch]);
 
   useEffect(() => {
     latestKey.current = queryKey;

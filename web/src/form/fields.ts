@@ -84,11 +84,9 @@ export function runFields(action: Action): Field[] {
   }));
 }
 
-export function takesHosts({ ref, runner_type }: Action, { name, schema, kind }: Field): boolean {
-  if (kind === "secret" || kind === "choice") return false;
-  if (runner_type.startsWith("remote-shell") || ref === "core.playbook") return name === "hosts";
-  const isMarked = schema.format === "host" || (isFields(schema.items) && schema.items.format === "host");
-  return isMarked && ["orquesta", "mistral-v2", "action-chain"].includes(runner_type);
+/** Returns `true` if the field offers registered hosts. A secret or a fixed choice has no room for them. */
+export function takesHosts({ hostParameters }: Action, { name, kind }: Field): boolean {
+  return hostParameters.includes(name) && kind !== "secret" && kind !== "choice";
 }
 
 /** Returns `true` if the server lists the field's values. Older packs use the keyword in other ways. */

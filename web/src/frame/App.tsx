@@ -19,9 +19,9 @@ export function App(): ReactNode {
   const [shown, setShown] = useState<SignedIn | null>(null);
   const { data, error } = session;
   if (!data) return error && <Failure error={error} retry={session.refetch} />;
-  if (data.user && (shown?.user !== data.user || shown.isOlder !== data.isOlder)) {
+  if (data.user && shown?.user !== data.user) {
     followAs(data.user.name);
-    setShown({ user: data.user, isOlder: data.isOlder });
+    setShown({ user: data.user });
   }
   if (!shown) return data.user ? null : <SignIn ways={data.ways} />;
   return (

@@ -9,6 +9,7 @@ import { Logo } from "../ui/Logo.tsx";
 import { grouped, isBasic, useEntries } from "./entries.ts";
 import { Health } from "./Health.tsx";
 import { helpPage } from "./help.ts";
+import { OlderNode } from "./OlderNode.tsx";
 import { Palette } from "./Palette.tsx";
 import { SavedWarnings } from "./SavedWarnings.tsx";
 import { Shortcuts } from "./Shortcuts.tsx";
@@ -104,6 +105,7 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
       <main id="main" ref={main} tabIndex={-1}>
         {children}
       </main>
+      <OlderNode key={path} />
       <SavedWarnings />
       <Shortcuts />
     </div>

@@ -32,7 +32,7 @@ export function UserMenu(): ReactNode {
 }
 
 function Settings(): ReactNode {
-  const { user, isOlder } = useSession();
+  const { user } = useSession();
   const zone = useZone();
   const times = useSyncExternalStore(timePreference.subscribe, timePreference.get);
   const theme = useSyncExternalStore(themePreference.subscribe, themePreference.get);
@@ -90,7 +90,7 @@ function Settings(): ReactNode {
       <a href="/docs" target="_blank" rel="noreferrer">
         API reference
       </a>
-      {!isOlder && user.expires !== null && (
+      {user.expires !== null && (
         <button
           type="button"
           className="button"

@@ -12,10 +12,10 @@ const CHECK_INTERVAL = 60_000;
 /** Renews the session while somebody works with the page, so that it never ends in the middle of something. */
 export function useRenewal(): void {
   const client = useQueryClient();
-  const { user, isOlder } = useSession();
+  const { user } = useSession();
   const { expires } = user;
   useEffect(() => {
-    if (isOlder || expires === null) return;
+    if (expires === null) return;
     let lastInput = Date.now();
     const onInput = (): void => {
       lastInput = Date.now();
@@ -37,5 +37,5 @@ export function useRenewal(): void {
       removeEventListener("pointerdown", onInput);
       removeEventListener("keydown", onInput);
     };
-  }, [client, expires, isOlder]);
+  }, [client, expires]);
 }

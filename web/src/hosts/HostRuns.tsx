@@ -15,7 +15,7 @@ export function HostRuns({ host, completed }: { host: string; completed: boolean
   const status = STATUSES.filter(status => isCompleted(status) === completed);
   const { data, error, isPending, refetch } = useQuery({
     queryKey: ["host's runs", host, completed],
-    queryFn: ({ signal }) => listExecutions({ host, status }, false, { limit: MAX_ROWS, signal }),
+    queryFn: ({ signal }) => listExecutions({ host, status }, { limit: MAX_ROWS, signal }),
     staleTime: 0,
     refetchInterval: REFRESH_INTERVAL,
   });

@@ -11,7 +11,7 @@ export function InquiryPage(): ReactNode {
   const { data, error, isPending, refetch } = useQuery(inquiryQuery(id));
   return (
     <div className="inquiries">
-      <h1>{data?.approval ? "Approval" : "Inquiry"}</h1>
+      <h1>Approval</h1>
       {isPending && <Skeleton />}
       {data ? <InquiryCard key={id} inquiry={data} /> : error && <Failure error={error} retry={refetch} />}
     </div>

@@ -18,7 +18,7 @@ export function ResponseForm({ inquiry }: { inquiry: Inquiry }): ReactNode {
   if (answering.isSuccess) return <Sent workflow={inquiry.workflow ?? null} />;
   if (inquiry.completed_at && !answering.isPending) return <Ended inquiry={inquiry} />;
   if (inquiry.may_answer === false && !answering.isPending)
-    return <p>You aren't allowed to respond to this inquiry.</p>;
+    return <p>You aren't allowed to respond to this request.</p>;
   const fields = fieldsOf(schemasOf(inquiry), Object.keys(inquiry.schema.properties ?? {}));
   const [only] = fields;
   return only?.kind === "switch" && fields.length === 1 ? (
@@ -54,10 +54,10 @@ function Ended({ inquiry }: { inquiry: Inquiry }): ReactNode {
   return (
     <p role="status">
       {status === "succeeded" && `${responded_by ?? "Someone else"} has already responded. `}
-      {status === "timeout" && "This inquiry has expired. "}
-      {status === "canceled" && "This inquiry was canceled. "}
+      {status === "timeout" && "This request has expired. "}
+      {status === "canceled" && "This request was canceled. "}
       <Link to="/executions/$id" params={{ id }}>
-        View inquiry
+        View details
       </Link>
     </p>
   );

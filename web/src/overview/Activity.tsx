@@ -6,7 +6,6 @@ import { sumGroups } from "../executions/chart/bars.ts";
 import { Chart } from "../executions/chart/Chart.tsx";
 import { histogramQuery } from "../executions/chart/useHistogram.ts";
 import { statusText } from "../executions/search.ts";
-import { useSession } from "../session.ts";
 import { LoadState } from "./Panel.tsx";
 
 const LAST_DAY = { since: "1d" };
@@ -22,9 +21,7 @@ const TOTALS: [name: string, groups: Group[]][] = [
 
 /** The executions of the last 24 hours, by outcome and over time. Tasks of workflows don't count. */
 export function Activity(): ReactNode {
-  const { isOlder } = useSession();
-  const histogram = useQuery({ ...histogramQuery(LAST_DAY), enabled: !isOlder, staleTime: 0 });
-  if (isOlder) return <p className="quiet-text">Upgrade this node to see statistics.</p>;
+  const histogram = useQuery({ ...histogramQuery(LAST_DAY), staleTime: 0 });
   const sums = histogram.data && sumGroups(histogram.data.bars.map(bar => bar.counts));
   return (
     <>

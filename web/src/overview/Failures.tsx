@@ -5,7 +5,6 @@ import { every } from "../api/every.ts";
 import { listExecutions, type Page } from "../api/executions.ts";
 import { wordFor } from "../api/status.ts";
 import { statusText, toFilter } from "../executions/search.ts";
-import { useSession } from "../session.ts";
 import { Time } from "../time/Time.tsx";
 import { ShortList } from "../ui/ShortList.tsx";
 import { groupByCause } from "./causes.ts";
@@ -16,11 +15,11 @@ export const RECENT_FAILURES = { since: "1d", status: statusText(["failed"]) };
 const MAX_PAGES = 5;
 const REFRESH_INTERVAL = 30_000;
 
-async function readFailures(isOlder: boolean, signal: AbortSignal): Promise<Page> {
+async function readFailures(signal: AbortSignal): Promise<Page> {
   const filter = toFilter(RECENT_FAILURES, Date.now());
-  const all = await listExecutions(filter, isOlder, { signal });
+  const all = await listExecutions(filter, { signal });
   for (let pages = 1; all.next && pages < MAX_PAGES; pages++) {
-    const page = await listExecutions(filter, isOlder, { after: all.next, signal });
+    const page = await listExecutions(filter, { after: all.next, signal });
     all.rows.push(...page.rows);
     all.next = page.next;
   }
@@ -29,10 +28,9 @@ async function readFailures(isOlder: boolean, signal: AbortSignal): Promise<Page
 
 /** The failures of the last 24 hours. Each cause links to its latest execution. */
 export function Failures(): ReactNode {
-  const { isOlder } = useSession();
   const failures = useQuery({
     queryKey: ["recent failures"],
-    queryFn: ({ signal }) => readFailures(isOlder, signal),
+    queryFn: ({ signal }) => readFailures(signal),
     refetchInterval: every(REFRESH_INTERVAL),
     staleTime: 0,
   });

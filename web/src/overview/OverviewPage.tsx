@@ -51,7 +51,7 @@ function Operations(): ReactNode {
         <Panel
           title="Needs approval"
           permission="inquiry_list"
-          link={<Link to="/inquiries">View inquiries</Link>}
+          link={<Link to="/inquiries">View approvals</Link>}
         >
           <Approvals />
         </Panel>

@@ -25,7 +25,6 @@ export function Personal({ isAlone }: { isAlone: boolean }): ReactNode {
   const canListInquiries = useCan("inquiry_list");
   const overview = useQuery({ ...overviewQuery, refetchInterval: every(REFRESH_INTERVAL) });
   const { data } = overview;
-  if (data === null) return isAlone && <Notice title="Upgrade this node to see what you can run" />;
   if (!data) return <LoadState of={[overview]} />;
   const { actions, executions } = data;
   // Otherwise, "Needs approval" lists them.

@@ -43,7 +43,6 @@ export function Workload(): ReactNode {
   return (
     <>
       <LoadState of={[work]} />
-      {work.data === null && <p className="quiet-text">Upgrade this node to see the workload.</p>}
       {work.data && <WorkCounts work={work.data} />}
     </>
   );

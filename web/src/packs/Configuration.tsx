@@ -7,7 +7,6 @@ import { configQuery, packSetupsQuery } from "../catalog/packs.ts";
 import { fieldsOf, withKeptSecrets, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { useCanForPack } from "../permissions.ts";
-import { useSession } from "../session.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Conflict, isOvertaken } from "../ui/Conflict.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
@@ -47,8 +46,7 @@ interface FormProps {
 
 function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
   const client = useQueryClient();
-  const { isOlder } = useSession();
-  const kept = useMemo(() => keptValues(schema, stored.values, isOlder), [schema, stored, isOlder]);
+  const kept = useMemo(() => keptValues(schema, stored.values), [schema, stored]);
   const fields = useMemo(
     () => withKeptSecrets(fieldsOf(schema, Object.keys(schema)), new Set(Object.keys(kept))),
     [schema, kept],

@@ -1,13 +1,13 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useEffect } from "react";
-import { faultOf } from "../api/fault.ts";
 import { rollbackOf } from "../api/packs.ts";
 import { namedParameters } from "../api/raw.ts";
 import { isCompleted, isFailed } from "../api/status.ts";
 import { reloadPack } from "../catalog/packs.ts";
 import { useLog } from "../execution/log/useLog.ts";
 import { executionQuery, resultQuery } from "../execution/queries.ts";
+import { useFailure } from "../execution/useFault.ts";
 import { useRunEvents } from "../execution/useRunEvents.ts";
 import { useCanForPack } from "../permissions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
@@ -40,6 +40,7 @@ export function InstallationPage(): ReactNode {
   const status = execution.data?.status ?? "requested";
   const isOver = isCompleted(status);
   const result = useQuery({ ...resultQuery(id, status), enabled: isOver });
+  const failure = useFailure({ id, status }, isFailed(status));
   useEffect(() => {
     // Other pages may have shown what was there before.
     for (const pack of installedPacks(result.data)) void reloadPack(client, pack);
@@ -61,11 +62,8 @@ export function InstallationPage(): ReactNode {
           <StatusText status={status} />
         </Link>
       </header>
-      {isFailed(status) && (
-        <p role="alert">
-          {faultOf(result.data)?.summary ?? "The installation failed without an error message."}
-        </p>
-      )}
+      {failure.data && <p role="alert">{failure.data.cause}</p>}
+      {failure.error && <Failure error={failure.error} retry={failure.refetch} />}
       {installWarnings(result.data).map(warning => (
         <p key={warning} className="callout">
           {warning}

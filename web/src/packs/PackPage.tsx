@@ -3,7 +3,6 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { packQuery, usePackSetup } from "../catalog/packs.ts";
 import { useCanForPack } from "../permissions.ts";
-import { useSession } from "../session.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
@@ -26,7 +25,6 @@ export function PackPage(): ReactNode {
   useBackKey("/packs");
   const { ref } = route.useParams();
   const { show = "contents", file, revision } = route.useSearch();
-  const { isOlder } = useSession();
   const pack = useQuery(packQuery(ref));
   const missing = usePackSetup(ref)?.missing_config ?? [];
   const canConfigure = useCanForPack("pack_config", ref);
@@ -34,9 +32,7 @@ export function PackPage(): ReactNode {
   if (fault) return <Failure error={fault} retry={pack.refetch} />;
   if (!pack.data) return <Skeleton />;
   const { version, author, description } = pack.data;
-  const views = (Object.keys(VIEWS) as PackView[]).filter(
-    view => !isOlder || !["files", "revisions"].includes(view),
-  );
+  const views = Object.keys(VIEWS) as PackView[];
   return (
     <div className="page">
       <header>

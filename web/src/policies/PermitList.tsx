@@ -13,7 +13,6 @@ export function PermitList({ policy }: { policy: string }): ReactNode {
   const fault = blockingError(permits);
   if (fault) return <Failure error={fault} retry={permits.refetch} />;
   if (permits.data === undefined) return <Skeleton />;
-  // Older nodes don't tell.
   if (permits.data === null) return null;
   const { held, holders, waiting, waiters } = permits.data;
   return (

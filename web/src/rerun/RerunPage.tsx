@@ -10,6 +10,7 @@ import { executionQuery, workflowQuery } from "../execution/queries.ts";
 import { useRerunPreview } from "../execution/RerunPreview.tsx";
 import { RerunWarning, useRerunWarning } from "../execution/RerunWarning.tsx";
 import { keepingSuccesses, RollbackChoice, useRollback } from "../execution/RollbackChoice.tsx";
+import { taskTitle } from "../execution/rerunChoices.ts";
 import { withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { randomName } from "../platform.ts";
@@ -47,7 +48,7 @@ export function RerunPage(): ReactNode {
             {name}
           </Link>
         </nav>
-        <h1>{task ? `Re-run from ${task.replaceAll(".", " › ")}` : `Re-run ${name}`}</h1>
+        <h1>{task ? `Re-run from ${taskTitle(task)}` : `Re-run ${name}`}</h1>
         {task && <Following id={id} task={task} />}
         {task && <Starts id={id} task={task} />}
         <RerunWarning text={warning} />
@@ -65,14 +66,13 @@ function Starts({ id, task }: { id: string; task: string }): ReactNode {
 
 /** Says what runs after the task. */
 function Following({ id, task }: { id: string; task: string }): ReactNode {
-  const { isOlder } = useSession();
-  const { data } = useQuery(workflowQuery(id, isOlder));
+  const { data } = useQuery(workflowQuery(id));
   const [first = task] = task.split(/[.[]/);
   const tasks = data ? followingTasks(data.graph, first) : [];
   if (tasks.length === 0) return null;
   return (
     <p>
-      Tasks that may also run after {first}: {tasks.join(", ")}
+      These may also run after {first}: {tasks.join(", ")}
     </p>
   );
 }

@@ -86,9 +86,6 @@ function Fault({ error, retry }: { error: Error; retry: () => void }): ReactNode
     );
   // What is wrong with the rule is for its author to read, not to try again.
   if (error instanceof ApiError && error.status === 400) return <p role="alert">{error.message}</p>;
-  if (error instanceof ApiError && error.status === 404) {
-    return <p>Upgrade this node to test rules.</p>;
-  }
   return <Failure error={error} retry={retry} />;
 }
 

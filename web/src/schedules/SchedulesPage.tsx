@@ -44,7 +44,6 @@ export function SchedulesPage(): ReactNode {
       </header>
       {isPending && <Skeleton />}
       {error && <Failure error={error} retry={refetch} asOf={data ? dataUpdatedAt : undefined} />}
-      {data === null && <Notice title="This node can't list schedules until it is upgraded" />}
       {data?.length === 0 && (
         <Notice title="No schedules yet">
           <p>A schedule is a rule whose trigger is a timer. To turn a crontab into a pack of them, run:</p>

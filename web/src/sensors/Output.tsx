@@ -22,7 +22,6 @@ export function Output({ sensor }: { sensor: string }): ReactNode {
   useLayoutEffect(() => {
     if (follows.current) scroller.current?.scrollTo({ top: scroller.current.scrollHeight });
   }, [lines]);
-  // Older nodes have it only in their logs.
   if (lines === null) return null;
   return (
     <section aria-label="Output">

@@ -4,7 +4,6 @@ import type { ReactNode } from "react";
 import { countEvents } from "../api/events.ts";
 import type { Sensor, SensorReport } from "../api/sensors.ts";
 import { useCan, useChangeable } from "../permissions.ts";
-import { useSession } from "../session.ts";
 import { Lasting } from "../time/Time.tsx";
 import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
@@ -53,13 +52,12 @@ export function SensorPage(): ReactNode {
 }
 
 function Buttons({ sensor }: { sensor: Sensor }): ReactNode {
-  const { isOlder } = useSession();
   const { switching, restarting } = useSensorChanges(sensor.ref);
   if (!useChangeable("sensor_type", [sensor.ref])?.has(sensor.ref)) return null;
   const error = switching.error ?? restarting.error;
   return (
     <div className="buttons">
-      {sensor.enabled && !isOlder && (
+      {sensor.enabled && (
         <button
           type="button"
           className="button"

@@ -1,6 +1,6 @@
 import { Link, useLocation } from "@tanstack/react-router";
 import { type ReactNode, use, useEffect, useState } from "react";
-import { ApiError } from "../api/request.ts";
+import { ApiError, OlderNodeError } from "../api/request.ts";
 import { SessionContext } from "../session.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
 import { clock } from "../time/format.ts";
@@ -34,6 +34,17 @@ function NotAllowed({ permission }: { permission: string }): ReactNode {
   );
 }
 
+/** The one notice for everything that a node of an older release can't answer. */
+export function OlderNodeNotice({ children }: { children: ReactNode }): ReactNode {
+  return (
+    <section className="notice older-node" role="alert">
+      <h2>A node of an older release answered</h2>
+      <p>Until all nodes are upgraded, parts of this page may be missing.</p>
+      {children}
+    </section>
+  );
+}
+
 interface FailureProps {
   error: Error;
   retry?: () => void;
@@ -45,6 +56,8 @@ interface FailureProps {
 export function Failure({ error, retry, asOf }: FailureProps): ReactNode {
   const zone = useZone();
   const api = error instanceof ApiError ? error : null;
+  if (error instanceof OlderNodeError)
+    return <OlderNodeNotice>{retry && <Retry seconds={null} retry={retry} />}</OlderNodeNotice>;
   if (api?.permission) return <NotAllowed permission={api.permission} />;
   if (api?.status === 404) return <Gone text={api.message} />;
   return (

@@ -1,4 +1,4 @@
-/** Writes the pictures in `docs/images/`. They show the tutorial's pack, whose files are read from that page. */
+/** Writes the pictures in `docs/images/`. Most show the tutorial's pack, whose files are read from that page. */
 
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,8 +6,9 @@ import { dirname, join, resolve } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { type Api, call, type Execution, finished, login, run, start } from "../api.ts";
 import { launch, openWhole, signIn, visit } from "../browser.ts";
-import { PASSWORD, removeData, startNode } from "../node.ts";
+import { createData, PASSWORD, removeData, startNode } from "../node.ts";
 import { servePages } from "../pages.ts";
+import { Rollout } from "../rollout.ts";
 
 const DOCS = resolve("../docs");
 /** A listing of the tutorial that belongs to its pack: the file's name in a comment, then the contents. */
@@ -76,4 +77,26 @@ it("takes the pictures of the manual", async () => {
   await openWhole(page, "/rules/alerts.disk_full");
   await page.getByRole("region", { name: "Recent events" }).getByText("HighLoad").first().waitFor();
   await page.screenshot({ path: join(DOCS, "images/rule.png"), animations: "disabled" });
+});
+
+it("takes the picture of a rollout", async () => {
+  const rollout = new Rollout();
+  onTestFinished(() => rollout.remove());
+  const data = createData();
+  onTestFinished(() => removeData(data));
+  const node = await startNode(data, await rollout.prepare(data));
+  onTestFinished(node.stop);
+  const pages = await servePages(node.base);
+  onTestFinished(pages.close);
+  const api = await login(node.base, PASSWORD);
+  await rollout.register(api);
+  const { id } = await finished(api, (await start(api, "ops.roll_out", { release: "v2" })).id);
+
+  const browser = await launch();
+  onTestFinished(() => browser.close());
+  const { page } = await visit(browser, "/", { baseURL: pages.base, viewport: VIEWPORT });
+  await signIn(page, "st2admin", PASSWORD);
+  await openWhole(page, `/executions/${id}`);
+  await page.getByRole("rowheader").first().waitFor();
+  await page.screenshot({ path: join(DOCS, "images/rollout.png"), animations: "disabled" });
 });

@@ -1,20 +1,26 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import type { Action } from "../../api/actions.ts";
-import { type Route, testRoute } from "../../api/notifications.ts";
+import { type ComparedRoute, compareRoutes, type Route, testRoute } from "../../api/notifications.ts";
 import { reloadPack, routesQuery } from "../../catalog/packs.ts";
 import { FileToCommit } from "../../definitions/FileToCommit.tsx";
 import { useDestination, writeDefinition } from "../../definitions/storage.ts";
 import { Failure, Skeleton } from "../../ui/Notice.tsx";
 import { RouteForm } from "./RouteForm.tsx";
-import { reportsOn, widened } from "./route.ts";
 
 /** The routes that report on an action or could do so, and the form for one of them. */
 export function NotifyPanel({ action }: { action: Action }): ReactNode {
-  const { data: routes, error, refetch } = useQuery(routesQuery);
+  const {
+    data: routes,
+    error,
+    refetch,
+  } = useQuery({
+    queryKey: [...routesQuery.queryKey, action.ref],
+    queryFn: ({ signal }) => compareRoutes(action.ref, signal),
+  });
   const [editing, setEditing] = useState<{ stored?: Route }>();
   if (!routes) return error ? <Failure error={error} retry={refetch} /> : <Skeleton />;
-  const isUsed = (route: Route): boolean => reportsOn(route, action.ref);
+  const isUsed = (route: ComparedRoute): boolean => route.coverage.reports_failures;
   return (
     <>
       <p>A route tells people when a run fails, is late, recovers or needs approval.</p>
@@ -31,12 +37,7 @@ export function NotifyPanel({ action }: { action: Action }): ReactNode {
             {routes
               .toSorted((one, other) => Number(isUsed(other)) - Number(isUsed(one)))
               .map(route => (
-                <Row
-                  key={route.ref}
-                  route={route}
-                  action={action.ref}
-                  onEdit={() => setEditing({ stored: route })}
-                />
+                <Row key={route.ref} route={route} onEdit={() => setEditing({ stored: route })} />
               ))}
           </ul>
           <footer>
@@ -50,12 +51,12 @@ export function NotifyPanel({ action }: { action: Action }): ReactNode {
   );
 }
 
-function Row({ route, action, onEdit }: { route: Route; action: string; onEdit: () => void }): ReactNode {
+function Row({ route, onEdit }: { route: ComparedRoute; onEdit: () => void }): ReactNode {
   const client = useQueryClient();
   const destination = useDestination({ pack: route.pack, path: route.metadata_file });
   const canEdit = destination.storage === "file" || destination.storage === "git";
-  const isUsed = reportsOn(route, action);
-  const wider = !isUsed && canEdit && widened(route, action);
+  const isUsed = route.coverage.reports_failures;
+  const wider = canEdit && route.coverage.widened;
   const testing = useMutation({ mutationFn: () => testRoute(route.ref) });
   const choosing = useMutation({
     mutationFn: (values: Record<string, unknown>) => writeDefinition(destination, values, false),

@@ -23,38 +23,6 @@ const EVENTS = ["failed", "recovered", "late", "approval"] as const;
 const PAGERDUTY = "https://events.pagerduty.com/v2/enqueue";
 
 const packOf = (action: string): string => action.slice(0, action.indexOf("."));
-const matches = (patterns: string[], name: string): boolean =>
-  patterns.some(pattern =>
-    pattern.endsWith("*") ? name.startsWith(pattern.slice(0, -1)) : pattern === name,
-  );
-
-export function reportsOn(
-  { enabled, events, pack, packs, actions, exclude_actions }: Route,
-  action: string,
-): boolean {
-  return (
-    enabled &&
-    events.includes("failed") &&
-    matches([pack, ...packs], packOf(action)) &&
-    (actions.length === 0 || matches(actions, action)) &&
-    !matches(exclude_actions, action)
-  );
-}
-
-/**
- * Returns the `packs` and `actions` that add one action to what a route reports on, without adding any other action.
- * Returns `null` if the route still wouldn't report its failures, for example because it is disabled or excludes the action.
- */
-export function widened(route: Route, action: string): Pick<Route, "packs" | "actions"> | null {
-  const all = [route.pack, ...route.packs];
-  const known =
-    route.actions.length > 0 ? route.actions : all.map(pack => (pack.endsWith("*") ? pack : `${pack}.*`));
-  const values = {
-    packs: matches(all, packOf(action)) ? route.packs : [...route.packs, packOf(action)],
-    actions: [...known, action],
-  };
-  return reportsOn({ ...route, ...values }, action) ? values : null;
-}
 
 export function settingsOf(route: Route | undefined, name: string): RouteSettings {
   const { url = "", username, from = "", to = [] } = route?.mail ?? {};

@@ -18,6 +18,8 @@ const ZOOM_STEP = 1.25;
 
 interface Props {
   drawing: Drawing;
+  /** The file has steps, not tasks. */
+  hasSteps: boolean;
   /** The selected task and edge. */
   task: string | undefined;
   edge: string | undefined;
@@ -42,6 +44,7 @@ function groupByTask(problems: Problem[]): Map<string | undefined, Problem[]> {
 /** The graph of the workflow. Positions are computed, so nodes aren't moved by hand. */
 export const Canvas = memo(function Canvas({
   drawing,
+  hasSteps,
   task,
   edge,
   problems,
@@ -155,7 +158,7 @@ export const Canvas = memo(function Canvas({
                 <EdgeLine key={edge.id} edge={edge} isSelected={edge === selectedEdge} />
               ))}
             </svg>
-            <ul aria-label="Tasks">
+            <ul aria-label={hasSteps ? "Steps" : "Tasks"}>
               {nodes.map(node => (
                 <NodeView
                   key={node.id}
@@ -184,7 +187,9 @@ export const Canvas = memo(function Canvas({
         </div>
       </div>
       {nodes.length === 0 && (
-        <p className="canvas-note">No tasks yet.{canEdit && " Drag an action here to add one."}</p>
+        <p className="canvas-note">
+          No {hasSteps ? "steps" : "tasks"} yet.{canEdit && " Drag an action here to add one."}
+        </p>
       )}
     </>
   );

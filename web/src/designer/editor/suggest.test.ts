@@ -22,6 +22,20 @@ const known: Known = {
   analysis: analyze(TEXT).analysis,
   loadSamples: async () => ({}),
   parametersOf: async action => [{ label: `parameter of ${action}` }],
+  loadFileSchema: async () => ({
+    properties: { name: {}, runner_type: {}, steps: { items: { $ref: "#/definitions/step" } } },
+    // biome-ignore lint/suspicious/noThenProperty: a keyword of JSON Schema
+    then: { not: { anyOf: [{ required: ["runner_type"] }] } },
+    definitions: {
+      step: {
+        properties: {
+          invented: { properties: { inner: {} } },
+          env: { type: "object" },
+          steps: { items: { $ref: "#/definitions/step" } },
+        },
+      },
+    },
+  }),
 };
 
 async function labels(end: string): Promise<string[] | undefined> {
@@ -58,4 +72,18 @@ it("finds the entries around a line", () => {
     "a",
     "tasks",
   ]);
+});
+
+it("takes the keys of steps from the node's schema", async () => {
+  const start = "steps:\n  - name: a\n";
+  const keys = async (end: string) => {
+    const text = start + end;
+    const ofSteps = { ...known, analysis: analyze(start).analysis };
+    const found = await suggest(Text.of(text.split("\n")), text.length, ofSteps);
+    return found?.options.map(option => option.label).join("");
+  };
+  expect(await keys("n")).toBe("name: steps: ");
+  expect(await keys("    i")).toBe("invented: env: steps: ");
+  expect(await keys("    steps:\n      - invented:\n          i")).toBe("inner: ");
+  expect(await keys("    env:\n      A")).toBeUndefined();
 });

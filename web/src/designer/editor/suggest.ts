@@ -5,14 +5,12 @@ import { completeExpression, isInExpression, type Suggestions } from "../express
 import { type Site, scopeOf } from "../expressions/scope.ts";
 import type { LoadSamples } from "../expressions/useSamples.ts";
 import { COMMANDS } from "../text/workflow.ts";
-import { suggestInSteps } from "./suggestSteps.ts";
+import { type StepSources, suggestInSteps } from "./suggestSteps.ts";
 
-export interface Known {
+export interface Known extends StepSources {
   loadActions: () => Promise<ActionSummary[]>;
   analysis: Analysis | null;
   loadSamples: LoadSamples;
-  /** Returns the names of an action's parameters, each with what it is for. */
-  parametersOf: (action: string) => Promise<{ label: string; detail?: string }[]>;
 }
 
 const widthOf = (line: string): number => /^ *(?:- +)*/.exec(line)?.[0].length ?? 0;
@@ -47,8 +45,8 @@ export async function suggest(text: Text, at: number, known: Known): Promise<Sug
   const tasks = known.analysis?.tasks ?? [];
 
   if (known.analysis?.language === "steps" && !/^\s*action:/.test(line)) {
-    const [within] = keysAround(text, at);
-    return suggestInSteps({ at, line, within }, known.analysis, known.parametersOf);
+    const around = [...keysAround(text, at)].reverse();
+    return suggestInSteps({ at, line, around }, known.analysis, known);
   }
   if (known.analysis && isInExpression(line)) {
     const site = siteAt(text, at);

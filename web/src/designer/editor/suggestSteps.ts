@@ -1,25 +1,30 @@
+import type { FileSchema } from "../../api/fileSchemas.ts";
 import type { Analysis, TaskDetail } from "../analysis/analyze.ts";
 import type { Suggestion, Suggestions } from "../expressions/complete.ts";
-
-const LISTS = ["steps", "on_failure", "finally"];
-const STEP_KEYS =
-  "name run action approve steps host sudo env files input if for_each batch max_failures retry timeout allow_failure";
-const FILE_KEYS = "name description parameters steps on_failure finally timeout output";
+import { keysBelow } from "./schemaKeys.ts";
 
 interface Cursor {
   at: number;
   /** The line up to the cursor. */
   line: string;
-  /** The key of the entry around the line. */
-  within: string | undefined;
+  /** The keys of the entries around the line, the outermost first. */
+  around: string[];
+}
+
+/** What the node knows about steps. */
+export interface StepSources {
+  /** Returns the names of an action's parameters, each with what it is for. */
+  parametersOf: (action: string) => Promise<Suggestion[]>;
+  loadFileSchema: () => Promise<FileSchema>;
 }
 
 /** Returns what fits at a place in a list of steps. */
 export async function suggestInSteps(
-  { at, line, within }: Cursor,
+  { at, line, around }: Cursor,
   analysis: Analysis,
-  parametersOf: (action: string) => Promise<Suggestion[]>,
+  { parametersOf, loadFileSchema }: StepSources,
 ): Promise<Suggestions | null> {
+  const within = around.at(-1);
   if (within === "run" || /^[ -]*run:/.test(line)) return null;
   const begun = analysis.tasks.filter(step => step.from <= at);
   const path = /\{\{(?:(?!\}\}).)*?([\w.]*)$/.exec(line)?.[1]?.split(".");
@@ -35,17 +40,9 @@ export async function suggestInSteps(
   const typed = /^[ -]*(\w*)$/.exec(line)?.[1];
   if (typed === undefined) return null;
   const { action, data } = begun.at(-1) ?? {};
-  const keys =
-    within === undefined
-      ? FILE_KEYS
-      : LISTS.includes(within)
-        ? STEP_KEYS
-        : within === "retry"
-          ? "count delay"
-          : null;
   const takesParameters = action && (within === "approve" || (within === "input" && data?.action));
-  const options = takesParameters ? await parametersOf(action) : keys?.split(" ").map(label => ({ label }));
-  return options
+  const options = takesParameters ? await parametersOf(action) : keysBelow(await loadFileSchema(), around);
+  return options.length > 0
     ? { typed: typed.length, options: options.map(option => ({ ...option, label: `${option.label}: ` })) }
     : null;
 }

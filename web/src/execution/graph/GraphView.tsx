@@ -3,12 +3,11 @@ import { Link } from "@tanstack/react-router";
 import { type ReactNode, useMemo } from "react";
 import type { Row } from "../../api/executions.ts";
 import type { WorkflowTask } from "../../api/workflow.ts";
-import { useSession } from "../../session.ts";
 import { StatusIcon } from "../../status/StatusIcon.tsx";
 import { blockingError } from "../../ui/blockingError.ts";
 import { Failure, Skeleton } from "../../ui/Notice.tsx";
 import { workflowQuery } from "../queries.ts";
-import { countsText, decisiveOf } from "../timeline/tasks.ts";
+import { decisiveOf } from "../timeline/tasks.ts";
 import { Lines } from "./Lines.tsx";
 import type { Box } from "./layout.ts";
 import { takenOf } from "./taken.ts";
@@ -16,8 +15,7 @@ import { useLayout } from "./useLayout.ts";
 
 /** The whole definition of a workflow, with what has run and the paths that were taken. */
 export function GraphView({ root, selected }: { root: Row; selected: string }): ReactNode {
-  const { isOlder } = useSession();
-  const workflow = useQuery(workflowQuery(root.id, isOlder));
+  const workflow = useQuery(workflowQuery(root.id));
   const layout = useLayout(workflow.data?.graph);
   const taken = useMemo(() => workflow.data && takenOf(workflow.data), [workflow.data]);
   const fault = blockingError(workflow);
@@ -51,15 +49,14 @@ function Node({ box, instances, next, selected }: NodeProps): ReactNode {
   const latest = instances.at(-1);
   const target = decisiveOf(latest ?? null)?.id;
   const isSelected = instances.some(task => task.executions.some(row => row.id === selected));
+  const note = noteOf(instances);
   const content = (
     <>
       {latest && !latest.isSkipped && <StatusIcon status={latest.status} label />}
-      <span>{box.name}</span>
-      {latest?.isSkipped && <small>Skipped</small>}
-      {instances.length > 1 && <small>× {instances.length}</small>}
-      {latest?.items && (
-        <small title={countsText(latest.items)}>{sum(Object.values(latest.items))} items</small>
-      )}
+      <span className="graph-name">
+        <span>{box.name}</span>
+        {note && <small>{note}</small>}
+      </span>
       {next.length > 0 && <span className="offscreen"> leads to {next.join(", ")}</span>}
     </>
   );
@@ -77,6 +74,13 @@ function Node({ box, instances, next, selected }: NodeProps): ReactNode {
   );
 }
 
-function sum(numbers: number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
+function noteOf(instances: WorkflowTask[]): string {
+  const latest = instances.at(-1);
+  if (latest?.isSkipped) return "Skipped";
+  const count = Object.values(latest?.items ?? {}).reduce(
+    (total, number) => total + number,
+    latest?.unstartedItems ?? 0,
+  );
+  const items = latest?.items ? `${count.toLocaleString("en")} ${count === 1 ? "item" : "items"}` : "";
+  return instances.length > 1 ? `${items} × ${instances.length}`.trim() : items;
 }

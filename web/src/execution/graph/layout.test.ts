@@ -1,6 +1,8 @@
 import { expect, it } from "vitest";
 import type { Graph } from "../../api/workflow.ts";
-import { place } from "./layout.ts";
+import * as layout from "./layout.ts";
+
+const place = (graph: Graph) => layout.place(graph, name => name.length * 9);
 
 function graph(edges: [string, string][]): Graph {
   const names = [...new Set(edges.flat())];
@@ -50,4 +52,10 @@ it("lays out 500 tasks and a loop", { timeout: 60_000 }, () => {
   const { boxes, lines } = place(graph([...edges.flat(), ["t499", "t0"]]));
   expect(new Set(boxes.map(box => `${box.x} ${box.y}`)).size).toBe(500);
   expect(lines).toHaveLength(999);
+});
+
+it("makes a box as wide as its name needs", () => {
+  const long = "take_the_host_out_of_the_load_balancer_and_wait";
+  const { boxes } = place(graph([["a", long]]));
+  expect(boxes.find(box => box.name === long)?.width).toBeGreaterThan(long.length * 9);
 });

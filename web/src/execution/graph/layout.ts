@@ -27,22 +27,23 @@ export interface Layout {
   height: number;
 }
 
-const HEIGHT = 36;
+const HEIGHT = 44;
 const MARGIN = 16;
 /** Distance between the layers, and between neighbours. */
 const LAYER_GAP = 40;
 const GAP = 24;
 /** Distance of the places at which lines begin and end, where a box has several. */
 const PORT_GAP = 12;
-/** Estimate of a character's width: the boxes are placed before they are drawn. */
-const CHARACTER = 8.5;
-const MIN_WIDTH = 80;
-const MAX_WIDTH = 240;
+const MIN_WIDTH = 88;
+/** Room beside the name, for the padding and the status. */
+const PADDING = 48;
+/** Room for the longest note below a name, such as `100,000 items × 10`. */
+const NOTE_WIDTH = 136;
 
-/** Places the tasks of a workflow from top to bottom. */
-export function place({ nodes, edges }: WorkflowGraph): Layout {
+/** Places the tasks of a workflow from top to bottom. `measure` returns the width of a name. */
+export function place({ nodes, edges }: WorkflowGraph, measure: (name: string) => number): Layout {
   const widths = nodes.map(node =>
-    Math.min(MAX_WIDTH, Math.max(MIN_WIDTH, node.name.length * CHARACTER + 48)),
+    Math.max(node.with_items ? NOTE_WIDTH : MIN_WIDTH, Math.ceil(measure(node.name)) + PADDING),
   );
   const indexes = new Map(nodes.map((node, index) => [node.name, index]));
   const pairs = edges.map(({ from, to }): [number, number] => [indexes.get(from) ?? 0, indexes.get(to) ?? 0]);

@@ -1,7 +1,5 @@
-import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type CSSProperties, type ReactNode, useState } from "react";
-import { getHosts } from "../../api/executions.ts";
 import { clockWithMillis } from "../../time/format.ts";
 import { useZone } from "../../time/zone.ts";
 import { type Piece, parseAnsi } from "../../ui/ansi.ts";
@@ -21,7 +19,7 @@ interface LineProps {
   /** First marked line; 0 if there is none. */
   marked: number;
   isMerged: boolean;
-  /** The merged tasks ran on several hosts. */
+  /** Some of the merged tasks ran on a host. */
   namesHost: boolean;
   measure: (element: HTMLElement | null) => void;
 }
@@ -65,7 +63,11 @@ export function LineView(props: LineProps): ReactNode {
           {line.number}
         </span>
       )}
-      {namesHost && line.execution && <Host execution={line.execution} />}
+      {namesHost && (
+        <span className="line-host" title={line.host}>
+          {line.host}
+        </span>
+      )}
       {!Number.isNaN(line.at) && <time>{clockWithMillis(line.at, zone)}</time>}
       <code>
         {pieces.map((piece, at) => (
@@ -101,21 +103,6 @@ function TaskLink({ line }: { line: Line }): ReactNode {
     >
       {task}
     </Link>
-  );
-}
-
-/** The host of a task that has exactly one. With several, each line begins with its host. */
-function Host({ execution }: { execution: string }): ReactNode {
-  const { data } = useQuery({
-    queryKey: ["hosts of", execution],
-    queryFn: ({ signal }) => getHosts(execution, signal),
-    staleTime: Number.POSITIVE_INFINITY,
-  });
-  const host = data?.length === 1 ? data[0] : undefined;
-  return (
-    <span className="line-host" title={host}>
-      {host}
-    </span>
   );
 }
 

@@ -1,4 +1,3 @@
-import { useQuery } from "@tanstack/react-query";
 import { useVirtualizer } from "@tanstack/react-virtual";
 import {
   type CSSProperties,
@@ -7,11 +6,11 @@ import {
   useCallback,
   useEffect,
   useLayoutEffect,
+  useMemo,
   useRef,
   useState,
 } from "react";
 import { useSwitch } from "../../ui/switch.ts";
-import { executionQuery } from "../queries.ts";
 import { LineView } from "./LineView.tsx";
 import { LogTools } from "./LogTools.tsx";
 import { timesSwitch, wrapSwitch } from "./switches.ts";
@@ -24,6 +23,8 @@ interface Props {
   log: FollowedLog;
   /** Marked lines, as `214` or `214-220`. */
   marked?: string | undefined;
+  /** The text that is searched for at first. */
+  find?: string | undefined;
 }
 
 const LINE_HEIGHT = 20;
@@ -38,10 +39,10 @@ function markedRange(text: string | undefined): [number, number] {
 }
 
 /** An output: opens at its end, or at the marked lines, and follows until somebody scrolls up. */
-export function LogView({ log, marked }: Props): ReactNode {
+export function LogView({ log, marked, find = "" }: Props): ReactNode {
   const { lines, output, earlier, before, readEarlier } = log;
   const isMerged = output.below;
-  const hosts = useQuery({ ...executionQuery(output.id), enabled: false }).data?.hosts ?? [];
+  const namesHost = useMemo(() => isMerged && lines.some(line => line.host), [isMerged, lines]);
   const wraps = useSwitch(wrapSwitch);
   const hasTimes = useSwitch(timesSwitch);
   const scroller = useRef<HTMLDivElement>(null);
@@ -80,7 +81,7 @@ export function LogView({ log, marked }: Props): ReactNode {
     }
   }, [first, lines, before, readEarlier, output.id, virtual]);
 
-  const [text, setText] = useState("");
+  const [text, setText] = useState(find);
   const found = useFind(log, text);
   const [target, setTarget] = useState<string | null>(null);
   const shown = useRef<string | null>(null);
@@ -98,7 +99,7 @@ export function LogView({ log, marked }: Props): ReactNode {
     if (!isMerged) mark.current(String(hit.place.number));
   }, [found.hits, target, readEarlier, virtual, isMerged]);
   // Somebody may press Enter before the hits are known.
-  const [step, setStep] = useState<1 | -1 | 0>(0);
+  const [step, setStep] = useState<1 | -1 | 0>(find && !marked ? 1 : 0);
   const isFound = found.wanted === text.trim().toLowerCase() && found.hits.length > 0;
   useEffect(() => {
     if (step === 0 || !isFound) return;
@@ -171,7 +172,7 @@ export function LogView({ log, marked }: Props): ReactNode {
                     isHit={found.wanted !== "" && line.text.toLowerCase().includes(found.wanted)}
                     marked={first}
                     isMerged={isMerged}
-                    namesHost={isMerged && hosts.length > 1}
+                    namesHost={namesHost}
                   />
                 )
               );

@@ -9,6 +9,8 @@ export interface Line {
   text: string;
   execution?: string;
   task?: string | null;
+  /** The one host of its execution. With several, the text begins with the host. */
+  host?: string;
   /** Style with which the line begins, if earlier lines have left one. */
   style?: Style;
 }
@@ -84,6 +86,7 @@ export class LogBuffer {
     const line: Line = { number: null, at: Date.parse(chunk.timestamp), stream: chunk.output_type, text: "" };
     if (chunk.execution) line.execution = chunk.execution;
     if (chunk.task) line.task = chunk.task;
+    if (chunk.host) line.host = chunk.host;
     const style = this.styles.get(source);
     if (style) line.style = style;
     return line;

@@ -10,7 +10,10 @@ import type { Segment } from "./segments.ts";
 
 interface Props {
   name: string;
-  note: string;
+  note?: string;
+  cause?: string | null;
+  /** The rows of its items follow, and the keys move to these instead. */
+  isHeading?: boolean;
   /** `null` for a task that is still to come. */
   status: Status | null;
   isSkipped?: boolean;
@@ -30,42 +33,51 @@ interface Props {
 export function TaskLine(props: Props): ReactNode {
   const { name, note, status, selects, isSelected, depth, opener, segments, scale, time } = props;
   return (
-    <tr data-selected={isSelected} data-planned={status === null}>
-      <td className="name" style={{ paddingInlineStart: `${depth * 1.25 + 0.5}rem` }}>
-        {opener ? (
-          <button
-            type="button"
-            className="opener"
-            aria-expanded={opener.isOpen}
-            aria-label={`Expand ${name}`}
-            onClick={opener.toggle}
-          >
-            <Icon name="right" />
-          </button>
-        ) : (
-          <span className="opener" />
-        )}
-        {status ? <StatusIcon status={status} label /> : <span className="later" />}
-        {selects ? (
-          <Link
-            className="row-link"
-            to="."
-            search={old => ({ ...old, task: selects, line: undefined })}
-            replace
-            resetScroll={false}
-          >
-            {name}
-          </Link>
-        ) : (
-          <span>{name}</span>
-        )}
-        {note && <small title={note}>{note}</small>}
-      </td>
-      <Bars segments={segments} scale={scale} />
-      <td className="took">
-        {time && <Elapsed from={time.from} to={time.to} />}
-        {!status && <small>{props.isSkipped ? "Skipped" : "Not started"}</small>}
-      </td>
-    </tr>
+    <>
+      <tr data-selected={isSelected} data-planned={status === null} data-heading={props.isHeading}>
+        <td className="name" style={{ paddingInlineStart: `${depth * 1.25 + 0.5}rem` }}>
+          {opener ? (
+            <button
+              type="button"
+              className="opener"
+              aria-expanded={opener.isOpen}
+              aria-label={`Expand ${name}`}
+              onClick={opener.toggle}
+            >
+              <Icon name="right" />
+            </button>
+          ) : (
+            <span className="opener" />
+          )}
+          {status ? <StatusIcon status={status} label /> : <span className="later" />}
+          {selects ? (
+            <Link
+              className="row-link"
+              to="."
+              search={old => ({ ...old, task: selects, host: undefined, line: undefined })}
+              replace
+              resetScroll={false}
+            >
+              {name}
+            </Link>
+          ) : (
+            <span>{name}</span>
+          )}
+          {note && <small>{note}</small>}
+        </td>
+        <Bars segments={segments} scale={scale} />
+        <td className="took">
+          {time && <Elapsed from={time.from} to={time.to} />}
+          {!status && <small>{props.isSkipped ? "Skipped" : "Not started"}</small>}
+        </td>
+      </tr>
+      {props.cause && (
+        <tr className="task-cause">
+          <td colSpan={3} style={{ paddingInlineStart: `${depth * 1.25 + 3.75}rem` }}>
+            {props.cause}
+          </td>
+        </tr>
+      )}
+    </>
   );
 }

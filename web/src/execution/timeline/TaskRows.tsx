@@ -3,13 +3,12 @@ import { memo, type ReactNode, useDeferredValue, useMemo, useState } from "react
 import type { Row } from "../../api/executions.ts";
 import { isCompleted } from "../../api/status.ts";
 import type { WorkflowTask } from "../../api/workflow.ts";
-import { useSession } from "../../session.ts";
 import { workflowQuery } from "../queries.ts";
 import { Items } from "./Items.tsx";
 import type { Scale } from "./scale.ts";
 import { segmentsOf, segmentsOfTask } from "./segments.ts";
 import { TaskLine } from "./TaskLine.tsx";
-import { decisiveOf, rowsOf, type TaskRow } from "./tasks.ts";
+import { decisiveOf, isEarlier, rowsOf, type TaskRow } from "./tasks.ts";
 
 /** What all rows of a timeline need. */
 export interface Shared {
@@ -32,19 +31,16 @@ export function TaskRows({
   depth: number;
   shared: Shared;
 }): ReactNode {
-  const { isOlder } = useSession();
-  const data = useDeferredValue(useQuery(workflowQuery(parent.id, isOlder)).data);
+  const data = useDeferredValue(useQuery(workflowQuery(parent.id)).data);
   const isOver = isCompleted(parent.status);
   const rows = useMemo(() => (data ? rowsOf(data, isOver) : []), [data, isOver]);
-  const selected = data?.tasks.find(task => task.id === shared.instance);
-  const before = new Set(Object.values(selected?.before ?? {}));
   return rows.map(row => (
     <Task
       key={row.key}
       row={row}
       depth={depth}
       shared={shared}
-      leadsTo={row.task?.seq != null && before.has(row.task.seq) ? selected?.name : undefined}
+      isOfEarlierRun={row.task !== null && isEarlier(row.task, parent)}
     />
   ));
 }
@@ -53,20 +49,19 @@ interface TaskProps {
   row: TaskRow;
   depth: number;
   shared: Shared;
-  /** The selected task, if it followed from this one. */
-  leadsTo: string | undefined;
+  isOfEarlierRun: boolean;
 }
 
-const Task = memo(function Task({ row, depth, shared, leadsTo }: TaskProps): ReactNode {
+const Task = memo(function Task({ row, depth, shared, isOfEarlierRun }: TaskProps): ReactNode {
   const { task } = row;
-  const { isOlder } = useSession();
   const [isOpen, setOpen] = useState<boolean | null>(null);
   const decisive = decisiveOf(task);
   const leadsToSelected =
     decisive !== undefined &&
-    decisive.id !== shared.selected &&
+    // One item doesn't stand for the others.
+    (decisive.id !== shared.selected || task?.items != null) &&
     (task?.id === shared.instance || (decisive.isWorkflow && shared.open.has(decisive.id)));
-  const hasItems = task?.items != null && !isOlder;
+  const hasItems = task?.items != null;
   const tries = task?.items ? [] : (task?.executions ?? []);
   const hasMore = hasItems || tries.length > 1 || (decisive?.isWorkflow === true && !task?.items);
   const isShown = hasMore && (isOpen ?? leadsToSelected);
@@ -74,11 +69,12 @@ const Task = memo(function Task({ row, depth, shared, leadsTo }: TaskProps): Rea
     <>
       <TaskLine
         name={row.name}
-        note={leadsTo ? `followed by  ${leadsTo}` : row.note}
+        note={isOfEarlierRun ? ["Earlier run", row.note].filter(Boolean).join(" · ") : row.note}
         status={task && !task.isSkipped ? task.status : null}
         isSkipped={task?.isSkipped}
         selects={decisive?.id}
         isSelected={!isShown && decisive !== undefined && decisive.id === shared.selected}
+        isHeading={isShown && hasItems}
         depth={depth}
         opener={hasMore ? { isOpen: isShown, toggle: () => setOpen(!isShown) } : undefined}
         segments={task && !task.isSkipped ? segmentsOfTask(task, shared.now) : []}
@@ -127,7 +123,7 @@ export function ExecutionRow({ row, name, depth, shared }: ExecutionProps): Reac
     <>
       <TaskLine
         name={name}
-        note={row.error ?? (row.about === name ? "" : row.about)}
+        cause={isShown ? null : row.error}
         status={row.status}
         selects={row.id}
         isSelected={row.id === shared.selected}

@@ -2,10 +2,10 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useMemo, useRef } from "react";
 import type { Row } from "../../api/executions.ts";
-import { useSession } from "../../session.ts";
 import { useNow } from "../../time/clock.ts";
 import { Failure, Skeleton } from "../../ui/Notice.tsx";
 import { workflowQuery } from "../queries.ts";
+import { useStepWord } from "../stepWord.ts";
 import { Ruler } from "./Ruler.tsx";
 import { scaleFor } from "./scale.ts";
 import { busySpans } from "./segments.ts";
@@ -24,8 +24,8 @@ interface Props {
 
 /** The tasks of a workflow in the order in which they began, with bars for their times. */
 export function Timeline({ root, selected, path, zoom }: Props): ReactNode {
-  const { isOlder } = useSession();
-  const workflow = useQuery(workflowQuery(root.id, isOlder));
+  const workflow = useQuery(workflowQuery(root.id));
+  const { Step, step } = useStepWord();
   const ticking = useNow(root.ended === null);
   // There may be a thousand rows. What somebody does comes before their changes.
   const now = useDeferredValue(root.ended ?? Math.max(ticking, root.started + 1));
@@ -49,7 +49,7 @@ export function Timeline({ root, selected, path, zoom }: Props): ReactNode {
       <table ref={table}>
         <thead>
           <tr>
-            <th>Task</th>
+            <th>{Step}</th>
             <Ruler scale={scale} whole={whole} isOver={root.ended !== null} zoom={zoomed} />
             <th className="took">Duration</th>
           </tr>
@@ -60,9 +60,9 @@ export function Timeline({ root, selected, path, zoom }: Props): ReactNode {
       </table>
       {workflow.data.truncated && (
         <p>
-          Not all tasks are shown.{" "}
+          Not all {step}s are shown.{" "}
           <Link to="/executions" search={{ parent: root.id }}>
-            View all task executions
+            View all their executions
           </Link>
         </p>
       )}

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { itemNamer } from "./itemNames.ts";
+import { itemNamer, rowNamer } from "./itemNames.ts";
 
 const names = (...abouts: string[]): string[] => abouts.map(itemNamer(abouts));
 
@@ -12,4 +12,14 @@ it("names items by the words in which their parameters differ", () => {
 it("names an only item by all of its parameters, and equal ones not at all", () => {
   expect(names("ping web1")).toEqual(["ping web1"]);
   expect(names("uptime", "uptime")).toEqual(["", ""]);
+});
+
+it("names items by their hosts, unless they share one", () => {
+  const on = (...items: [string, string][]): string[] => {
+    const rows = items.map(([host, about]) => ({ hosts: [host], about }));
+    return rows.map(rowNamer(rows));
+  };
+  expect(on(["web1", "host=host:web1  env={}"])).toEqual(["web1"]);
+  expect(on(["web1", "host=host:web1"], ["web2", "host=host:web2"])).toEqual(["web1", "web2"]);
+  expect(on(["db", "dump shop"], ["db", "dump mail"])).toEqual(["shop", "mail"]);
 });

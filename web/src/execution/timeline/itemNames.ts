@@ -1,3 +1,5 @@
+import type { Row } from "../../api/executions.ts";
+
 /** Splits a line of parameters into words and the separators between them. */
 const split = (about: string): string[] => about.split(/([\s="',;[\]{}]+)/);
 
@@ -21,4 +23,16 @@ export function itemNamer(abouts: string[]): (about: string) => string {
       .join("")
       .trim();
   };
+}
+
+type Item = Pick<Row, "about" | "hosts">;
+
+/** Like `itemNamer`, but names the items by their hosts if each has one of its own. */
+export function rowNamer(items: Item[]): (item: Item) => string {
+  const hostOf = ({ hosts }: Item): string | undefined => (hosts?.length === 1 ? hosts[0] : undefined);
+  const hosts = new Set(items.flatMap(item => hostOf(item) ?? []));
+  const abouts = new Set(items.map(item => item.about));
+  const byAbout = itemNamer(items.map(item => item.about));
+  // The attempts of an item have the same parameters.
+  return item => (hosts.size >= abouts.size && hostOf(item)) || byAbout(item.about);
 }

@@ -1,7 +1,7 @@
 import type { Row } from "../../api/executions.ts";
 import { isFailed, type Status, wordFor } from "../../api/status.ts";
 import type { ItemCounts, Workflow, WorkflowTask } from "../../api/workflow.ts";
-import { CLEANUP_LABELS, CLEANUP_SECTIONS } from "../../catalog/cleanup.ts";
+import { CLEANUP_SECTIONS } from "../../catalog/cleanup.ts";
 import { cleanupTasks } from "../cleanupTasks.ts";
 
 /** A row of the timeline. */
@@ -31,8 +31,8 @@ export function rowsOf(workflow: Workflow, isOver: boolean): TaskRow[] {
   const phase = ({ name }: TaskRow): number => [undefined, ...CLEANUP_SECTIONS].indexOf(cleanup.get(name));
   const rows = [...begun, ...planned].sort((a, b) => phase(a) - phase(b));
   return rows.map(row => {
-    const section = cleanup.get(row.name);
-    return section ? { ...row, note: [CLEANUP_LABELS[section], row.note].filter(Boolean).join(": ") } : row;
+    const note = ["Cleanup", row.note].filter(Boolean).join(": ");
+    return cleanup.has(row.name) ? { ...row, note } : row;
   });
 }
 
@@ -41,13 +41,19 @@ export function decisiveOf(task: WorkflowTask | null): Row | undefined {
   return task?.executions.at(-1);
 }
 
-function noteOf({ items, executions }: WorkflowTask): string {
-  if (items) return countsText(items);
+/** Returns `true` for a task of an execution that this re-run continues. */
+export function isEarlier(task: WorkflowTask, run: Row): boolean {
+  return task.ended !== null && task.ended < run.started;
+}
+
+function noteOf({ items, unstartedItems, executions }: WorkflowTask): string {
+  const unstarted = unstartedItems && `${unstartedItems.toLocaleString("en")} not started`;
+  if (items) return [countsText(items), unstarted].filter(Boolean).join(", ");
   return executions.length > 1 ? `${executions.length} attempts` : "";
 }
 
 /** Returns how many items have which status, as `2 failed, 98 succeeded`. */
-export function countsText(counts: ItemCounts): string {
+function countsText(counts: ItemCounts): string {
   const entries = Object.entries(counts) as [Status, number][];
   entries.sort(([a], [b]) => Number(isFailed(b)) - Number(isFailed(a)));
   return entries

@@ -42,7 +42,7 @@ describe("tasks", () => {
     const rows = rowsOf(workflow([tried, items]), false);
     expect(rows.map(row => [row.name, row.task?.status, row.note])).toEqual([
       ["a", "running", "2 attempts"],
-      ["b", "failed", "2 failed, 98 succeeded"],
+      ["b", "failed", "2 failed, 98 succeeded, 1 not started"],
       ["c", undefined, ""],
     ]);
     expect(rowsOf(workflow([tried]), true)).toHaveLength(1);

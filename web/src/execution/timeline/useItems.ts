@@ -2,11 +2,9 @@ import { useInfiniteQuery } from "@tanstack/react-query";
 import { useMemo } from "react";
 import type { Row } from "../../api/executions.ts";
 import { type ItemPage, listItems } from "../../api/workflow.ts";
-import { useSession } from "../../session.ts";
-import { itemNamer } from "./itemNames.ts";
+import { rowNamer } from "./itemNames.ts";
 
 function useGroup(parent: string | null | undefined, task: string, failed: boolean, isWanted: boolean) {
-  const { isOlder } = useSession();
   return useInfiniteQuery({
     queryKey: ["items", parent, task, failed],
     queryFn: ({ pageParam, signal }) => listItems(task, { failed, offset: pageParam }, signal),
@@ -15,7 +13,7 @@ function useGroup(parent: string | null | undefined, task: string, failed: boole
       const read = pages.reduce((count, page) => count + page.rows.length, 0);
       return last.rows.length > 0 && read < last.total ? read : undefined;
     },
-    enabled: isWanted && !isOlder,
+    enabled: isWanted,
   });
 }
 
@@ -34,7 +32,7 @@ export function useItems(parent: string | null | undefined, task: string, hasFai
   const others = useGroup(parent, task, false, true);
   const name = useMemo(() => {
     const rows = [failed.data, others.data].flatMap(data => data?.pages ?? []).flatMap(page => page.rows);
-    return itemNamer(rows.map(row => row.about));
+    return rowNamer(rows);
   }, [failed.data, others.data]);
-  return { failed, others, nameOf: item => name(item.about) || `Item ${item.task?.item ?? ""}` };
+  return { failed, others, nameOf: item => name(item) || `Item ${item.task?.item ?? ""}` };
 }

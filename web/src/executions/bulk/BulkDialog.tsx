@@ -54,7 +54,6 @@ export function BulkDialog({ change, selection, selected, onClose }: Props): Rea
         <>
           {counted.isPending && <Skeleton />}
           {counted.error && <Failure error={counted.error} retry={counted.refetch} />}
-          {counted.data === null && <p role="alert">Upgrade this node to use bulk operations.</p>}
           {counted.data && <Others count={counted.data} selected={selected} />}
           {starting.error && <p role="alert">{starting.error.message}</p>}
         </>

@@ -1,7 +1,6 @@
 import { keepPreviousData, queryOptions, useQuery } from "@tanstack/react-query";
 import { every } from "../../api/every.ts";
 import { getHistogram, type Histogram } from "../../api/executions.ts";
-import { useSession } from "../../session.ts";
 import { type ListSearch, toFilter } from "../search.ts";
 
 const INTERVAL = 10_000;
@@ -18,9 +17,8 @@ export const histogramQuery = (conditions: ListSearch) =>
  * everything takes the server longer than the first rows, so these should come first.
  */
 export function useHistogram(search: ListSearch, isWanted: boolean): Histogram | undefined {
-  const { isOlder } = useSession();
   const { status: _, ...conditions } = search;
-  const isCountable = !isOlder && !search.text && !search.over;
+  const isCountable = !search.text && !search.over;
   const { data } = useQuery({
     ...histogramQuery(conditions),
     enabled: isCountable && isWanted,

@@ -28,8 +28,6 @@ export function Outcome({ row, size }: Props): ReactNode {
     queryKey: ["last lines", row.id, row.status],
     queryFn: ({ signal }) => getOutputPage(output, { limit: MAX_LINES }, signal),
     refetchInterval: isOver ? false : READ_INTERVAL,
-    // Older nodes send no single lines.
-    retry: false,
   });
   const text = withoutAnsi(log.data?.chunks.map(chunk => chunk.data).join("") ?? "").trimEnd();
   const hasResult = isOver && !log.isPending && text === "" && size !== null && size <= MAX_RESULT;

@@ -5,6 +5,7 @@ import type { Row } from "../../api/executions.ts";
 import { namedParameters, type RawExecution, rowOfExecution } from "../../api/raw.ts";
 import { isCompleted, isFailed } from "../../api/status.ts";
 import { executionQuery } from "../../execution/queries.ts";
+import { stepWordOf } from "../../execution/stepWord.ts";
 import { useDecisive } from "../../execution/useDecisive.ts";
 import { useFault } from "../../execution/useFault.ts";
 import { useRunEvents } from "../../execution/useRunEvents.ts";
@@ -57,7 +58,7 @@ function Content({ raw }: { raw: RawExecution }): ReactNode {
           <Elapsed from={row.started} to={isCompleted(row.status) ? row.ended : null} />
         </p>
       </header>
-      {isKnown && isFailed(row.status) && <Reason root={row} path={path} />}
+      {isKnown && isFailed(row.status) && <Reason root={row} path={path} word={stepWordOf(raw).Step} />}
       {isKnown && decisive.status === "pending" && <Answer id={decisive.id} />}
       <p>
         <WaitReason row={row} />
@@ -74,13 +75,13 @@ function Content({ raw }: { raw: RawExecution }): ReactNode {
 }
 
 /** Why it failed, and in which task. */
-function Reason({ root, path }: { root: Row; path: Row[] }): ReactNode {
+function Reason({ root, path, word }: { root: Row; path: Row[]; word: string }): ReactNode {
   const { task, outcome, summary } = useFault(path.at(-1) ?? root);
   const tasks = [...path.map(row => row.task?.name ?? row.action), ...(task ? [task] : [])].join(" › ");
   return (
     <div className="preview-reason">
       <h3>
-        {tasks ? `Task ${tasks}` : root.action} {outcome}
+        {tasks ? `${word} ${tasks}` : root.action} {outcome}
       </h3>
       <p>{summary}</p>
     </div>

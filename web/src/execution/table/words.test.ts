@@ -1,0 +1,19 @@
+import { expect, it } from "vitest";
+import type { CellState, RowState } from "../../api/table.ts";
+import { outcomeText } from "./words.ts";
+
+it.each<[RowState, CellState | undefined, boolean, string]>([
+  ["failed", undefined, false, "Failed"],
+  ["failed", undefined, true, "Failed, not rolled back"],
+  ["failed", "succeeded", true, "Failed, rolled back"],
+  ["failed", "failed", true, "Failed, rollback failed"],
+  ["failed", "unknown", true, "Failed, rollback unknown"],
+  ["rolled_back", "succeeded", true, "Rolled back"],
+  ["succeeded", undefined, false, "Succeeded"],
+  ["succeeded", undefined, true, "Succeeded, not rolled back"],
+  ["running", undefined, true, "Running"],
+  ["unknown", undefined, true, "Unknown"],
+  ["not_started", undefined, true, "Not started, untouched"],
+])("describes the state %s with the rollback %s", (state, rollback, hasRollback, text) => {
+  expect(outcomeText({ name: "web1", is_host: true, state, rollback, cells: [] }, hasRollback)).toBe(text);
+});

@@ -1,0 +1,45 @@
+import type { CellState, RowState, Table, TableRow } from "../../api/table.ts";
+
+export const STATE_WORDS: Record<RowState | CellState, string> = {
+  failed: "Failed",
+  unknown: "Unknown",
+  running: "Running",
+  waiting: "Waiting",
+  incomplete: "Incomplete",
+  rolled_back: "Rolled back",
+  succeeded: "Succeeded",
+  skipped: "Skipped",
+  not_started: "Not started",
+};
+
+const ROLLBACK_WORDS: Record<CellState, string> = {
+  succeeded: "rolled back",
+  failed: "rollback failed",
+  unknown: "rollback unknown",
+  running: "rolling back",
+  waiting: "rollback waiting",
+  not_started: "rollback unfinished",
+  skipped: "not rolled back",
+};
+
+/** Returns the state of a row, with that of its rollback. `hasRollback` says that the run has rolled back any row. */
+export function outcomeText({ state, rollback }: TableRow, hasRollback: boolean): string {
+  const word = STATE_WORDS[state];
+  if (state === "not_started") return `${word}, untouched`;
+  if (state === "rolled_back") return word;
+  if (rollback) return `${word}, ${ROLLBACK_WORDS[rollback]}`;
+  return hasRollback && ["failed", "incomplete", "succeeded"].includes(state)
+    ? `${word}, not rolled back`
+    : word;
+}
+
+/** Returns `true` if a step of `on_failure` has run for any row. */
+export function hasRollback({ columns }: Table): boolean {
+  return columns.some(
+    ({ cleanup, counts }) => cleanup === "on_failure" && (counts.succeeded || counts.failed),
+  );
+}
+
+export function nounOf(table: Table): "Host" | "Item" {
+  return table.has_only_hosts ? "Host" : "Item";
+}
