@@ -19,7 +19,8 @@ use super::client::StreamClient;
 use super::hub::StreamItem;
 use super::{HEARTBEAT, OUTPUT_CREATED, chunk_frame, frame};
 use crate::api::executions;
-use crate::api::executions::stored_output::{Cursor, Direction, StoredOutput, TaskNames, show};
+use crate::api::executions::output_sources::OutputSources;
+use crate::api::executions::stored_output::{Cursor, Direction, StoredOutput};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
 
 const DEFAULT_TAIL: i64 = 500;
@@ -41,8 +42,8 @@ enum Phase {
 struct Follower {
     events: StreamClient,
     output: StoredOutput,
-    /// Names that are sent with the chunks; `None` for clients that get StackStorm's form of a chunk.
-    tasks: Option<TaskNames>,
+    /// `None` for clients that get StackStorm's form of a chunk.
+    sources: Option<OutputSources>,
     sent: SentChunks,
     /// Time and number of the first chunk of a tail. The client reads earlier ones as pages.
     first: Option<(Timestamp, u64)>,
@@ -65,7 +66,7 @@ impl Handler for StreamExecutionOutput {
         let mut follower = Follower {
             events,
             output,
-            tasks: tail.map(|_| TaskNames::default()),
+            sources: tail.map(|_| OutputSources::default()),
             sent: SentChunks::default(),
             first: None,
             pending: VecDeque::new(),
@@ -138,13 +139,13 @@ impl Follower {
 
     /// Sends the chunks that weren't sent.
     async fn send(&mut self, chunks: Vec<OutputChunk>) -> Result<(), StoreError> {
-        if let Some(tasks) = &mut self.tasks {
-            tasks.load(self.events.ctx.services(), &chunks).await?;
+        if let Some(sources) = &mut self.sources {
+            sources.load(self.events.ctx.services(), &chunks).await?;
         }
-        for chunk in chunks {
+        for chunk in chunks.into_iter().chain(self.output.notice()) {
             if self.sent.insert(&chunk) {
-                self.pending.push_back(match &self.tasks {
-                    Some(tasks) => frame(OUTPUT_CREATED, &show(chunk, tasks)),
+                self.pending.push_back(match &self.sources {
+                    Some(sources) => frame(OUTPUT_CREATED, &sources.show(chunk)),
                     None => chunk_frame(chunk),
                 });
             }

@@ -18,6 +18,7 @@ async fn child(server: &Server, parent: &Execution, name: &str) -> Versioned<Exe
     execution.parent = Some(parent.id);
     execution.context.server.orquesta =
         model::execution::context::Field::from_value(json!({"task_name": name, "task_execution_id": "t"}));
+    Arc::make_mut(execution.hosts.get_or_insert_default()).add([format!("{name}-host").as_str()]);
     server.insert(&execution).await;
     let execution = Versioned { rev: 1, doc: execution };
     server.bus.publish(Arc::new(Event::Execution(Change::Create, Arc::new(execution.clone()))));
@@ -108,6 +109,7 @@ async fn tail_of_a_workflow_continues_with_live_output_of_all_tasks() {
     let seen: Vec<(&str, &str)> =
         chunks.iter().map(|chunk| (chunk["task"].as_str().unwrap(), chunk["data"].as_str().unwrap())).collect();
     assert_eq!(seen[seen.len() - 3..], [("build", "build 49\n"), ("test", "test 1\n"), ("build", "build 50\n")]);
+    assert_eq!(chunks.last().unwrap()["host"], "build-host");
 
     // Together with the page before it, the stream has every line once.
     let page = format!("{path}/lines?below=true&limit=100&before={}", before.as_str().unwrap());
@@ -116,4 +118,32 @@ async fn tail_of_a_workflow_continues_with_live_output_of_all_tasks() {
     let merged = server.get(&format!("{path}?below=true")).await.text;
     let lines: Vec<&str> = merged.lines().filter_map(|line| Some(line.split_once(' ')?.1)).collect();
     assert_eq!((lines.len(), lines[0], lines[50]), (52, "build  build 0", "test  test 1"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn output_of_a_large_run_is_complete_or_says_that_it_is_not() {
+    let server = Server::start().await;
+    server.action("acme", "say", "noop", json!({})).await;
+    let root = run(&server).await;
+    let list = child(&server, &root, "list").await;
+    let step = child(&server, &list, "step").await;
+    write(&server, &step, &mut OutputPosition::default(), "installed\n").await;
+    let add_tasks = async |numbers: std::ops::Range<u32>| {
+        for number in numbers {
+            let id = Id::derive("task", root.start_timestamp, &[&number.to_string()]);
+            let liveaction_id = Execution::liveaction_of(id);
+            server.insert(&Execution { id, liveaction_id, parent: Some(root.id), ..root.doc.clone() }).await;
+        }
+    };
+    let path = format!("/v1/executions/{}/output", root.id);
+    add_tasks(0..9_997).await;
+    let whole = server.get(&format!("{path}?below=true")).await.text;
+    assert!(whole.ends_with(" step  installed\n") && !whole.contains("incomplete"), "{whole}");
+
+    add_tasks(9_997..9_998).await;
+    for view in ["?below=true", "/lines?below=true", "/lines?below=true&q=installed"] {
+        let text = server.get(&format!("{path}{view}")).await.text;
+        assert_eq!(text.matches("this log is incomplete").count(), 1, "{view}: {text}");
+    }
+    Reader::open(&server, &format!("{path}?below=true")).await.until("this log is incomplete").await;
 }

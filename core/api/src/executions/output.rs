@@ -46,6 +46,9 @@ pub struct OutputChunk {
     pub execution: Id,
     /// Name of the execution's task in its workflow.
     pub task: Option<String>,
+    /// The host of an execution that has exactly one. With several, and in a playbook, each line begins with `[HOST] `.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub host: Option<String>,
     pub timestamp: Timestamp,
     pub output_type: OutputType,
     /// Number of the chunk's first line in the execution's output, from 1; null if it wasn't recorded.

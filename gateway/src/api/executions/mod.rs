@@ -15,6 +15,7 @@ mod list;
 mod outage;
 mod output_lines;
 mod output_search;
+pub(crate) mod output_sources;
 mod output_text;
 mod prefer;
 mod read;

@@ -5,7 +5,8 @@ use auth::Permission;
 
 use super::find;
 use super::output_search::search;
-use super::stored_output::{Cursor, Direction, StoredOutput, TaskNames, show};
+use super::output_sources::OutputSources;
+use super::stored_output::{Cursor, Direction, StoredOutput};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
 
 const DEFAULT_LIMIT: i64 = 500;
@@ -34,12 +35,14 @@ impl Handler for GetExecutionOutputLines {
             (None, Some(after)) => output.read(services, Direction::Forward, Some(after), lines).await?,
             (None, None) => output.read(services, Direction::Backward, before, lines).await?,
         };
-        let mut tasks = TaskNames::default();
-        tasks.load(services, &page.chunks).await?;
+        let mut sources = OutputSources::default();
+        sources.load(services, &page.chunks).await?;
+        // Only the page with which a reader begins has it.
+        let notice = output.notice().filter(|_| before.is_none() && after.is_none());
         let before = page.next.filter(|_| after.is_none());
         let after = output.end(&page, after).filter(|_| text.is_none());
         Response::json(&OutputLines {
-            chunks: page.chunks.into_iter().map(|chunk| show(chunk, &tasks)).collect(),
+            chunks: page.chunks.into_iter().chain(notice).map(|chunk| sources.show(chunk)).collect(),
             before: before.map(|cursor| cursor.to_string()),
             after: after.map(|cursor| cursor.to_string()),
         })

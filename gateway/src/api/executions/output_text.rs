@@ -16,7 +16,8 @@ use model::{Id, OutputChunk, OutputType, Timestamp};
 use store::StoreError;
 
 use super::find;
-use super::stored_output::{Cursor, Direction, StoredOutput, TaskNames};
+use super::output_sources::OutputSources;
+use super::stored_output::{Cursor, Direction, StoredOutput};
 use crate::http::compression::gzip;
 use crate::http::{ApiError, Handler, Reply, RequestContext, Response, Result, Spec};
 
@@ -30,7 +31,7 @@ impl Handler for GetExecutionOutput {
         let query = Self::query(&ctx)?;
         let root = find(&ctx, &self.id, Permission::ExecutionView).await?;
         let output = StoredOutput::select(ctx.services(), root.id, &query).await?;
-        let mut text = OutputText { output, tasks: TaskNames::default(), open: HashMap::new() };
+        let mut text = OutputText { output, sources: OutputSources::default(), open: HashMap::new() };
         // The first page is read before the response begins: if the store fails, the answer is 503, not an empty text.
         let (first, next) = text.page(ctx.services(), None).await?;
         let others = stream::try_unfold((ctx, text, next), |(ctx, mut text, next)| async move {
@@ -47,7 +48,7 @@ impl Handler for GetExecutionOutput {
 
 struct OutputText {
     output: StoredOutput,
-    tasks: TaskNames,
+    sources: OutputSources,
     /// Lines without an end, by source, with the time of their last part.
     open: HashMap<(Id, OutputType), (Timestamp, String)>,
 }
@@ -64,16 +65,17 @@ impl OutputText {
         if !self.output.below {
             return Ok((page.chunks.iter().map(|chunk| chunk.data.as_str()).collect(), page.next));
         }
-        self.tasks.load(services, &page.chunks).await?;
+        self.sources.load(services, &page.chunks).await?;
         let mut text = String::new();
-        for chunk in &page.chunks {
+        let notice = self.output.notice().filter(|_| from.is_none());
+        for chunk in notice.iter().chain(&page.chunks) {
             self.add(chunk, &mut text);
         }
         if page.next.is_none() {
             let mut open: Vec<_> = self.open.drain().collect();
             open.sort_by_key(|(_, (at, _))| *at);
             for ((execution, _), (at, line)) in open {
-                write_line(&mut text, at, self.tasks.get(execution), &line);
+                write_line(&mut text, at, self.sources.task(execution), &line);
             }
         }
         Ok((text, page.next))
@@ -85,7 +87,7 @@ impl OutputText {
         let mut rest = &*chunk.data;
         while let Some((end, others)) = rest.split_once('\n') {
             let (_, begin) = self.open.remove(&source).unwrap_or_default();
-            write_line(text, chunk.timestamp, self.tasks.get(chunk.execution_id), &format!("{begin}{end}"));
+            write_line(text, chunk.timestamp, self.sources.task(chunk.execution_id), &format!("{begin}{end}"));
             rest = others;
         }
         if !rest.is_empty() {

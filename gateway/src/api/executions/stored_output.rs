@@ -5,14 +5,11 @@ use std::fmt;
 
 use api::executions::OutputQuery;
 use domain::Services;
-use model::{Execution, Id, Key, OutputChunk, Resource};
+use model::{Execution, Id, Key, OutputChunk, OutputType, Resource};
 use store::{Condition, Order, Query, StoreError, StoreExt};
 
-use super::row;
-use crate::http::pages::summaries;
-
 /// Maximum number of executions whose output is merged; of more, the latest ones on each level are.
-const MAX_EXECUTIONS: usize = 1000;
+const MAX_EXECUTIONS: usize = 10_000;
 /// Maximum number of chunks in a page.
 const MAX_CHUNKS: usize = 2000;
 /// Size of a page in bytes from which it takes no more chunks.
@@ -64,6 +61,8 @@ pub struct StoredOutput {
     /// The executions below the root belong to it.
     pub below: bool,
     executions: HashSet<Id>,
+    /// Set if executions below the root are left out.
+    is_partial: bool,
     output_type: Option<String>,
     /// Chunks are in the order of time, otherwise in that of their numbers.
     pub by_time: bool,
@@ -73,7 +72,8 @@ impl StoredOutput {
     /// Selects the output of an execution, and with `below` that of all executions below it.
     pub async fn select(services: &Services, root: Id, query: &OutputQuery) -> Result<Self, StoreError> {
         let (below, output_type) = (query.below, query.output_type.clone().filter(|kind| kind != "all"));
-        let mut output = Self { root, below, executions: HashSet::new(), output_type, by_time: below };
+        let mut output =
+            Self { root, below, executions: HashSet::new(), is_partial: false, output_type, by_time: below };
         output.find_executions(services).await?;
         Ok(output)
     }
@@ -82,15 +82,36 @@ impl StoredOutput {
     pub async fn find_executions(&mut self, services: &Services) -> Result<(), StoreError> {
         self.executions = HashSet::from([self.root]);
         let mut parents = if self.below { vec![Key::from(self.root)] } else { Vec::new() };
-        while !parents.is_empty() && self.executions.len() < MAX_EXECUTIONS {
-            let room = (MAX_EXECUTIONS - self.executions.len()) as u64;
-            let find =
-                Query::filter(Condition::In("parent", parents)).order(Order::Desc("start_timestamp")).limit(room);
-            let children = services.store.ids(Execution::COLLECTION, &find).await?;
+        self.is_partial = false;
+        while !parents.is_empty() && !self.is_partial {
+            let room = MAX_EXECUTIONS - self.executions.len();
+            let find = Query::filter(Condition::In("parent", parents))
+                .order(Order::Desc("start_timestamp"))
+                .limit(room as u64 + 1);
+            let mut children = services.store.ids(Execution::COLLECTION, &find).await?;
+            self.is_partial = children.len() > room;
+            children.truncate(room);
             parents = children.iter().copied().map(Key::from).collect();
             self.executions.extend(children);
         }
         Ok(())
+    }
+
+    /// Returns a line that says so if the output is partial. As a part of the output, it reaches every kind of reader.
+    pub fn notice(&self) -> Option<OutputChunk> {
+        self.is_partial.then(|| OutputChunk {
+            id: Id::derive("partial-output", self.root.time(), &[&self.root.to_string()]),
+            execution_id: self.root,
+            action_ref: String::new(),
+            runner_ref: String::new(),
+            timestamp: self.root.time(),
+            output_type: OutputType::Stderr,
+            data: format!(
+                "[this log is incomplete: it covers at most {MAX_EXECUTIONS} executions. The log of each task is complete]\n"
+            ),
+            seq: 0,
+            lines_before: None,
+        })
     }
 
     pub fn contains(&self, chunk: &OutputChunk) -> bool {
@@ -177,45 +198,6 @@ impl StoredOutput {
     /// Returns the border from which newer chunks than those of a page are read; `from` if the page is empty.
     pub fn end(&self, page: &OutputPage, from: Option<Cursor>) -> Option<Cursor> {
         self.border(&page.chunks, from).or(from)
-    }
-}
-
-/// Names of the tasks that have written output. Each execution is read once.
-#[derive(Debug, Default)]
-pub struct TaskNames(HashMap<Id, Option<String>>);
-
-impl TaskNames {
-    /// Reads the names that these chunks need.
-    pub async fn load(&mut self, services: &Services, chunks: &[OutputChunk]) -> Result<(), StoreError> {
-        let ids: HashSet<Id> = chunks.iter().map(|chunk| chunk.execution_id).collect();
-        let unknown: Vec<Id> = ids.into_iter().filter(|id| !self.0.contains_key(id)).collect();
-        if unknown.is_empty() {
-            return Ok(());
-        }
-        let find = Query::filter(Condition::IdIn(unknown.clone()));
-        let name = |execution: Execution| Some((execution.id, row::task(&execution).and_then(|task| task.name)));
-        let names = summaries(services, find, name).await?;
-        // Executions that were deleted have no names.
-        self.0.extend(unknown.into_iter().map(|id| (id, None)));
-        self.0.extend(names);
-        Ok(())
-    }
-
-    pub fn get(&self, execution: Id) -> Option<&str> {
-        self.0.get(&execution)?.as_deref()
-    }
-}
-
-/// Returns a chunk as pages and the stream show it.
-pub fn show(chunk: OutputChunk, tasks: &TaskNames) -> api::executions::OutputChunk {
-    api::executions::OutputChunk {
-        id: chunk.id,
-        execution: chunk.execution_id,
-        task: tasks.get(chunk.execution_id).map(str::to_owned),
-        timestamp: chunk.timestamp,
-        output_type: chunk.output_type,
-        line: chunk.lines_before.map(|lines| lines.saturating_add(1)),
-        data: chunk.data,
     }
 }
 
