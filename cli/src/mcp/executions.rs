@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use api::executions::{
-    ExecutionFilter, ExecutionListQuery, ExecutionQuery, GetExecution, GetExecutionFailure, GetExecutionWait,
+    ExecutionFilter, ExecutionListQuery, ExecutionQuery, GetExecution, GetExecutionFailure, GetExecutionTable,
+    GetExecutionWait, ItemDigest,
 };
 use api_client::IntoRequest;
 use model::{Clock, ConfigDuration, Id, Status, SystemClock};
@@ -13,7 +14,7 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::{MAX_TEXT_BYTES, Session, ToolCall};
-use crate::error::{Error, Result};
+use crate::error::{Error, Result, if_found};
 use crate::output::value;
 
 const PAGE_SIZE: usize = 25;
@@ -62,6 +63,7 @@ impl ToolCall for ListExecutions {
         let mut query = ExecutionListQuery {
             conditions,
             after,
+            sort_desc: Some(true.to_string()),
             viewable: true,
             view: Some("row".to_owned()),
             ..ExecutionListQuery::default()
@@ -89,8 +91,9 @@ fn bounded(value: Value) -> Value {
     }
 }
 
-/// Explains an execution: its result, the cause and hosts of its failure, or what it is waiting for. For the outcome of
-/// each task of a workflow, call list_executions with parent.
+/// Explains an execution: its result, the cause of its failure, or what it is waiting for. items groups its hosts or other
+/// items by state; only those in succeeded have completed all steps and weren't rolled back. For the outcome of each task of a
+/// workflow, call list_executions with parent.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ExplainExecution {
@@ -135,7 +138,20 @@ impl ToolCall for ExplainExecution {
                     }
                 }
             }
+            if let Some(items) = items(session, self.id).await {
+                answer["items"] = items;
+            }
             return Ok(answer);
         }
+    }
+}
+
+/// Returns `None` for an execution without items, and from a node that has no tables.
+async fn items(session: &Session<'_>, id: Id) -> Option<Value> {
+    let request = GetExecutionTable { id: id.to_string() }.query(&ItemDigest::query());
+    match if_found(session.client.call(request).await) {
+        Ok(table) => Some(ItemDigest::new(&table?)).filter(|items| !items.is_empty()).map(|items| json!(items)),
+        // An error of the whole call would hide that run_action has started something.
+        Err(error) => Some(format!("Unknown: {}", error.fault()).into()),
     }
 }

@@ -1,5 +1,6 @@
 //! The messages of routes on their way to real receivers.
 
+mod causes;
 mod chat;
 mod incidents;
 mod mail;

@@ -168,6 +168,7 @@ async fn cause_outlasts_size_colors_and_json() -> Result<()> {
             json!({"cmd": "true", "password": "unused", "hosts": "127.0.0.1:1,127.0.0.2:1,127.0.0.3:1"}),
         )
         .await?;
-    assert!(smtp.wait_for("core.remote").await.text.contains("Failed hosts (3):\n127.0.0.1: "));
+    let mail = smtp.wait_for("core.remote").await;
+    assert!(mail.text.contains("Failed hosts (3):\n127.0.0.1:1: "), "{mail:?}");
     bed.run("core.local", json!({"cmd": "head -c 20000000 /dev/zero"})).await.map(drop)
 }

@@ -38,12 +38,15 @@ pub struct Notification {
     pub incident: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<FileRef>,
+    /// The state of a failed run's items, as webhooks get it. `text` says the same.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub items: Option<Box<serde_json::Value>>,
 }
 
 impl Notification {
     pub fn new(kind: NotificationKind, subject: impl Into<String>, text: impl Into<String>) -> Self {
         let (subject, text) = (subject.into(), text.into());
-        Self { kind, subject, text, link: None, facts: Vec::new(), incident: None, files: Vec::new() }
+        Self { kind, subject, text, link: None, facts: Vec::new(), incident: None, files: Vec::new(), items: None }
     }
 }
 

@@ -1,14 +1,18 @@
 //! The wording of messages about jobs. All of it is plain text, which the senders escape.
 
-use model::execution::failure::{FailedHost, FailureSummary};
+use api::executions::ItemDigest;
+use model::execution::failure::FailureSummary;
 use model::outbox::{Fact, Notification, NotificationKind};
 use model::route::incident::{Alert, Incident, Problem};
 use model::{Id, Timestamp};
 
 use super::audience::Job;
+use super::items;
 
 const FLAPPING_NOTE: &str =
     "This job keeps failing and recovering. It counts as recovered once it has had no problem for an hour.";
+
+const UNREAD_ITEMS_NOTE: &str = "Squall couldn't read the state of this run's hosts or items. See the run's page.";
 
 /// A run that has failed, couldn't start or is late.
 pub(crate) struct ProblemReport {
@@ -19,9 +23,18 @@ pub(crate) struct ProblemReport {
     /// Secrets are masked.
     pub cause: String,
     pub facts: Vec<Fact>,
+    /// The same as `cause` says about a run's items.
+    pub items: Option<ItemDigest>,
     pub link: String,
     /// Set for a run that may have left hosts half changed. It gets a message, whatever was reported before.
     pub urgent_run: Option<Id>,
+}
+
+impl ProblemReport {
+    fn message(&self, kind: NotificationKind, subject: String) -> Notification {
+        let items = self.items.as_ref().map(|items| Box::new(serde_json::json!(items)));
+        Notification { items, ..Notification::new(kind, subject, self.cause.as_str()) }
+    }
 }
 
 pub(crate) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, alert: Alert) -> Notification {
@@ -31,7 +44,7 @@ pub(crate) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, al
         (Problem::Late, Alert::First) => (NotificationKind::Late, "Late"),
         (Problem::Late, Alert::Reminder) => (NotificationKind::Late, "Still late"),
     };
-    let mut message = Notification::new(kind, format!("{headline}: {}", job.name()), report.cause.as_str());
+    let mut message = report.message(kind, format!("{headline}: {}", job.name()));
     message.facts.clone_from(&report.facts);
     message.facts.extend(facts([
         ("First problem", (alert == Alert::Reminder).then(|| time(incident.since))),
@@ -42,8 +55,7 @@ pub(crate) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, al
 
 /// Returns the message about a failure that later outcomes have overtaken. It belongs to no incident.
 pub(crate) fn overtaken_problem(job: &Job, report: &ProblemReport) -> Notification {
-    let mut message =
-        Notification::new(NotificationKind::Failed, format!("Failed: {}", job.name()), report.cause.as_str());
+    let mut message = report.message(NotificationKind::Failed, format!("Failed: {}", job.name()));
     message.facts = [job_facts(job), report.facts.clone()].concat();
     message.link = Some(report.link.clone());
     message
@@ -92,19 +104,12 @@ pub(crate) fn time(at: Timestamp) -> String {
     at.to_datetime().format("%Y-%m-%d %H:%M:%S UTC").to_string()
 }
 
-/// Returns the cause of a failure, followed by the hosts and the streams that say more.
-pub(crate) fn failure_text(cause: &str, summary: &FailureSummary) -> String {
+/// Returns the cause of a failure, followed by the items and the streams that say more. `digest` is `None` if the run's table
+/// couldn't be read.
+pub(crate) fn failure_text(cause: &str, summary: &FailureSummary, digest: Option<&ItemDigest>) -> String {
     let mut paragraphs = vec![cause.to_owned()];
-    if summary.hosts.len() > 1 || summary.hosts.iter().any(|host| !cause.contains(&host.name)) {
-        let line = |host: &FailedHost| {
-            host.cause.as_ref().map_or_else(|| host.name.clone(), |cause| format!("{}: {cause}", host.name))
-        };
-        paragraphs.push(format!(
-            "Failed hosts ({}):\n{}",
-            summary.hosts.len(),
-            Vec::from_iter(summary.hosts.iter().map(line)).join("\n")
-        ));
-    }
+    paragraphs
+        .extend(digest.map_or_else(|| vec![UNREAD_ITEMS_NOTE.to_owned()], |digest| items::paragraphs(cause, digest)));
     let streams = [("stderr", &summary.stderr), ("stdout", &summary.stdout)]
         .into_iter()
         .filter(|(_, lines)| !cause.contains(*lines));

@@ -4,8 +4,10 @@
 
 pub(crate) mod approvals;
 pub(crate) mod audience;
+mod coverage;
 mod destination;
 pub(crate) mod incidents;
+mod items;
 pub(crate) mod messages;
 pub mod node_warnings;
 pub(crate) mod redundancy;
@@ -13,6 +15,7 @@ mod sending;
 
 pub(crate) use audience::is_watched;
 pub use audience::reports_failures;
+pub use coverage::ActionCoverage;
 pub use destination::{ResolvedRoute, resolve};
 pub use incidents::end_calm_incidents;
 pub(crate) use incidents::on_completed;

@@ -1,5 +1,6 @@
 //! The events that reach routes. Each step can be repeated.
 
+use api::executions::ItemDigest;
 use futures::future::BoxFuture;
 use model::route::RouteEvent;
 use model::route::incident::Problem;
@@ -10,7 +11,7 @@ use serde::Deserialize;
 use store::{Condition, Order, Query, StoreExt};
 
 use crate::executions::show::failure::Failure;
-use crate::executions::show::summary;
+use crate::executions::show::{summary, table};
 use crate::executions::wait::approval;
 use crate::routes::audience::{Job, Subject, jobs_of_run};
 use crate::routes::messages::{ProblemReport, facts, failure_text, time};
@@ -60,7 +61,8 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
     if !is_urgent && let Some(approval) = rejected_approval(services, &run, &cause).await? {
         return approvals::on_rejection(services, &jobs, &run, approval, &cause).await;
     }
-    let cause = failure_text(&cause, &tail);
+    let items = read_items(services, &run).await;
+    let cause = failure_text(&cause, &tail, items.as_ref());
     let report = ProblemReport {
         problem: Problem::Failed,
         started_at: run.start_timestamp,
@@ -70,13 +72,26 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
             ("Task", if tail.tasks.len() > 1 { Some(tail.tasks.join(".")) } else { task }),
             ("Status", Some(run.status.as_str().to_owned())),
             ("Exit code", tail.exit_code.map(|code| code.to_string())),
+            ("Request", tail.request),
             ("Started by", run.user().filter(|_| run.cause.is_none()).map(str::to_owned)),
             ("Time", Some(time(at))),
         ]),
+        items: items.filter(|items| !items.is_empty()),
         link: services.settings.execution_url(run.id),
         urgent_run: is_urgent.then_some(run.id),
     };
     incidents::on_problem(services, &jobs, &report).await
+}
+
+/// Returns `None` if the run's table can't be read, which must not hold back the alert.
+async fn read_items(services: &Services, run: &Execution) -> Option<ItemDigest> {
+    match Box::pin(table::read(services, run, &ItemDigest::query())).await {
+        Ok(table) => Some(ItemDigest::new(&table)),
+        Err(error) => {
+            tracing::warn!(execution = %run.id, %error, "an alert goes out without the run's items");
+            None
+        }
+    }
 }
 
 /// Returns the approval whose rejection is the whole cause of a run's failure. The words alone could be a command's output.
@@ -112,6 +127,7 @@ async fn on_failed_rule(services: &Services, instance: &TriggerInstance) -> Resu
         at,
         cause: failure.cause,
         facts: facts([("Status", Some("couldn't start".to_owned())), ("Time", Some(time(at)))]),
+        items: None,
         link: failure.web_url,
         urgent_run: None,
     };
@@ -130,6 +146,7 @@ async fn on_late_tick(services: &Services, instance: &TriggerInstance) -> Result
         at: tick.deadline.min(services.now()),
         cause: tick.cause,
         facts: facts([("Scheduled", Some(time(tick.scheduled_at))), ("Deadline", Some(time(tick.deadline)))]),
+        items: None,
         link: tick.web_url,
         urgent_run: None,
     };

@@ -19,5 +19,6 @@ pub fn body(message: &OutboxMessage, route: &RouteMessage) -> Value {
         "facts": facts,
         "link": notification.link,
         "files": files,
+        "items": notification.items,
     })
 }
