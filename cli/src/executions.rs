@@ -57,7 +57,15 @@ async fn get(context: &Context) -> Result<()> {
     if context.matches.has("exclude-result") {
         query.attributes.exclude_attributes = vec!["result".to_owned()];
     } else if !context.everything() {
-        let needed = ["action.ref", "action.runner_type", "start_timestamp", "end_timestamp", "log"];
+        let needed = [
+            "action.ref",
+            "action.runner_type",
+            "action.entry_point",
+            "action.metadata_file",
+            "start_timestamp",
+            "end_timestamp",
+            "log",
+        ];
         let schema = context.matches.has("with-schema").then_some("action.output_schema");
         let names = needed.into_iter().chain(schema).chain(attributes);
         query.attributes.include_attributes = value::needed(names).into_iter().collect();

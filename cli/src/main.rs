@@ -24,6 +24,7 @@ mod config;
 mod context;
 mod error;
 mod execution_files;
+mod execution_items;
 mod executions;
 mod export_test;
 mod hosts;

@@ -10,6 +10,7 @@ use crate::args::{duration, flag, integer, option};
 use crate::command::width;
 use crate::context::Context;
 use crate::error::{Error, Result};
+use crate::execution_items;
 use crate::output::{execution, schema, value};
 use crate::terminal::print_line;
 
@@ -19,6 +20,7 @@ pub fn options() -> Vec<Arg> {
         flag("--with-schema", "Suggest an output schema that fits the result"),
         flag("--raw", "Hide the tasks of a workflow"),
         flag("--show-tasks", "Show the tasks of a workflow"),
+        flag("--all-items", "Show only the table of hosts or other items, with all its rows"),
         option("--depth", "Show this many levels of tasks; -1 for all").value_parser(integer),
         width(),
         option("--attr", "Show only these attributes; \"all\" for every attribute").num_args(1..),
@@ -43,6 +45,9 @@ pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapse
     }
     let matches = &context.matches;
     let style = &context.style;
+    if matches.has("all-items") {
+        return execution_items::show_all(context, value::text(document, "id")).await;
+    }
     if let Some(key) = matches.one("key") {
         let path = format!("result.{key}");
         print_line(&match style.format.data(&value::pick(document, &[path.as_str()])) {
@@ -59,9 +64,14 @@ pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapse
         return Err(Error::failed("--show-tasks option can only be used with workflow actions"));
     }
     let asked = context.attributes();
+    let items = execution_items::brief(context, document).await;
     if workflow && !matches.has("raw") && !matches.has("detail") {
         print_line(&execution::workflow_text(document, asked.as_deref(), style, elapsed));
-        return show_tasks(context, document).await;
+        if items.is_none() || !execution_items::replaces_tasks(context, document) {
+            show_tasks(context, document).await?;
+        }
+        items.as_deref().into_iter().for_each(print_line);
+        return Ok(());
     }
     let names = match asked {
         Some(names) => names,
@@ -73,6 +83,7 @@ pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapse
         false => execution::listing(document, &names, style, elapsed),
     };
     print_line(&style.format.data(&value::pick(document, &names)).unwrap_or_else(for_people));
+    items.as_deref().into_iter().for_each(print_line);
     let has_schema = value::at(document, "action.output_schema").is_some_and(pycompat::is_truthy);
     if matches.has("with-schema") && !has_schema {
         print_line(&format!("\n{}", schema::suggestion(document.get("result").unwrap_or(&Value::Null))));

@@ -3,6 +3,7 @@
 pub mod control;
 pub mod execution;
 pub mod help;
+pub mod items;
 pub mod layout;
 pub mod schema;
 pub mod table;

@@ -94,7 +94,7 @@ pub fn note(text: &str, table: &str) -> String {
 }
 
 /// Returns the width of a text on the screen, without its colour codes, which end with a letter.
-fn screen_width(text: &str) -> usize {
+pub(super) fn screen_width(text: &str) -> usize {
     let mut parts = text.split('\u{1b}');
     let plain = parts.next();
     let coloured = parts.filter_map(|part| Some(part.split_once(|c: char| c.is_ascii_alphabetic())?.1));

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from ..content import command, pack, python
+from ..content import command, orquesta, pack, python
 from ..machine import MOUNTS, mount, write
 from ..node import DATA, PACKS, Node
 from ..observers import outcome, terminal
@@ -58,6 +58,14 @@ COMMANDS = {
     "keys": "st2 key set color 'dark blue' >/dev/null; st2 key get color -j -a value; st2 key delete color >/dev/null",
     "exit-code": "st2 run core.local cmd='exit 3' >/dev/null || echo $?",
     "action-list": "st2 action list --pack linux -j -a ref | grep -w linux.cp",
+}
+# A task of an Orquesta workflow, and a script that reads what `st2 run` prints about it.
+WORKFLOW_READS = {
+    "items-text": ({"with": "<% list(a, b) %>", "action": "core.echo message=<% item() %>"}, "| tail -n 1 | cut -c 1-3"),
+    "template-error": (
+        {"action": "core.echo", "input": {"message": "{% for r in [{}] %}\n{{ r.item.name }}\n{% endfor %}"}},
+        "-k 'errors[0].message' | sed 's/^[.]*//'",
+    ),
 }
 
 
@@ -144,6 +152,12 @@ def usages() -> Iterator[Usage]:
     # `st2 run` prints a dot for each time that it has waited.
     for name, line in COMMANDS.items():
         yield Usage(f"operators/st2/{name}", PLAIN, terminal(name, line, shows=r"(?m)^[^.\n].*"))
+    for name, (only_task, reading) in WORKFLOW_READS.items():
+        ref = f"old.st2_{identifier(name)}"
+        script = terminal(name, f"(st2 run {ref} {reading}) || true", shows=r"(?m)^.+")
+        yield Usage(f"operators/st2/{name}", PLAIN, script, orquesta(ref, {}, {"only": only_task}), since="0.5.0")
+    script = terminal("remote-text", "st2 run core.remote hosts=web1,web2 cmd='echo a' | tail -n 8")
+    yield Usage("operators/st2/remote-text", PLAIN, script, since="0.5.0")
     # In this order, no usage depends on the recovery from an earlier one.
     for mib in (200, 100, 79):
         yield Usage(f"operators/disk/{mib}-mib-free", SMALL_DISK, with_room(mib), is_essential=mib == 79)
