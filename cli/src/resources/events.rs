@@ -119,7 +119,7 @@ pub static ROUTE: Resource = Resource {
     listing: Listing {
         options: &[OF_PACK],
         ..Listing::new(|ListArguments { list, matches }| {
-            Ok(ListRoutes.query(&RouteListQuery { list, pack: matches.text("pack") }).into())
+            Ok(ListRoutes.query(&RouteListQuery { list, pack: matches.text("pack"), coverage_of: None }).into())
         })
     },
     endpoints: Endpoints::new(|reference| GetRoute { reference }.into()),

@@ -1,5 +1,6 @@
 //! Routes, which send notifications. Only the files of packs define them.
 
+use model::NamePattern;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +20,8 @@ pub struct RouteListQuery {
     #[serde(flatten)]
     pub list: ListQuery,
     pub pack: Option<String>,
+    /// The ref of an action. Each route then has `coverage`.
+    pub coverage_of: Option<String>,
 }
 
 /// A route. Its templates aren't rendered, and its credentials are always masked.
@@ -30,6 +33,25 @@ pub struct Route {
     pub destination: String,
     #[serde(flatten)]
     pub delivery: DeliveryStatus,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub coverage: Option<RouteCoverage>,
+}
+
+/// The way in which a route treats one action.
+#[serde_with::skip_serializing_none]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct RouteCoverage {
+    /// Set if the route reports the action's failures, whoever starts it.
+    pub reports_failures: bool,
+    /// Values for the route's file that add the action. Absent if the route reports it already, or if no values would help.
+    pub widened: Option<RouteScope>,
+}
+
+/// The fields of a route that select the work on which it reports.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct RouteScope {
+    pub packs: Vec<NamePattern>,
+    pub actions: Vec<NamePattern>,
 }
 
 #[serde_with::skip_serializing_none]

@@ -1,11 +1,14 @@
 //! Routes for notifications. Viewing one takes the right to view its pack, and using one the right to run its pack's actions.
 
-use api::routes::{GetRoute, ListRoutes, Route, RouteTest, TestRoute};
+use std::sync::Arc;
+
+use api::routes::{GetRoute, ListRoutes, Route, RouteCoverage, RouteScope, RouteTest, TestRoute};
 use auth::{Permission, Target};
+use domain::routes::ActionCoverage;
 use model::Versioned;
 use model::route::RouteDestination;
 use model::schema::MASK;
-use store::Order;
+use store::{Order, StoreExt};
 
 use crate::http::route::RouteAccess::CheckedByHandler;
 use crate::http::{
@@ -29,7 +32,14 @@ impl Handler for ListRoutes {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Route>>> {
         let query = Self::query(&ctx)?;
         let list = List::new(&ctx, &query.list, &[(Filter::Text("pack"), &query.pack)])?.in_scope(&ctx);
-        let view = View::each(|ctx, row: Versioned<model::Route>| async move { show(&ctx, row.doc).await });
+        let compared = match &query.coverage_of {
+            Some(action) => Some(read_coverage(&ctx, action).await?),
+            None => None,
+        };
+        let view = View::each(move |ctx: Arc<RequestContext>, row: Versioned<model::Route>| {
+            let coverage = compared.as_ref().map(|action| show_coverage(action, &row.doc));
+            async move { Ok(Route { coverage, ..show(&ctx, row.doc).await? }) }
+        });
         list.answer(ctx, view).await
     }
 }
@@ -61,6 +71,19 @@ impl Handler for TestRoute {
     }
 }
 
+async fn read_coverage(ctx: &RequestContext, action: &str) -> Result<ActionCoverage> {
+    ctx.require(Permission::ActionView, Target::action(action))?;
+    let services = ctx.services();
+    let rules = services.store.find_all::<model::Rule>(&ctx.in_visible_packs("pack")).await?;
+    let rules = rules.into_iter().map(|rule| rule.doc).collect();
+    Ok(ActionCoverage { action: action.to_owned(), teams: services.rbac.teams().await?, rules })
+}
+
+fn show_coverage(action: &ActionCoverage, route: &model::Route) -> RouteCoverage {
+    let widened = action.widen(route).map(|route| RouteScope { packs: route.packs, actions: route.actions });
+    RouteCoverage { reports_failures: action.is_reported_by(route), widened }
+}
+
 async fn show(ctx: &RequestContext, mut route: model::Route) -> Result<Route> {
     let destination = match &mut route.destination {
         RouteDestination::Chat(chat) => format!("chat: {}", chat.channel),
@@ -82,5 +105,5 @@ async fn show(ctx: &RequestContext, mut route: model::Route) -> Result<Route> {
         }
     };
     let delivery = domain::outbox::status(ctx.services(), route.id).await?;
-    Ok(Route { definition: route, destination, delivery })
+    Ok(Route { definition: route, destination, delivery, coverage: None })
 }

@@ -259,3 +259,34 @@ async fn route_files_are_checked_tested_and_removed() -> Result<()> {
     st2(admin, "pack remove old", none).await?;
     expect(admin, 404, "GET /routes/old.real", Value::Null).await.map(drop)
 }
+
+#[tokio::test]
+async fn list_of_routes_tells_which_report_an_action() -> Result<()> {
+    let Teams { node: _node, admin, ana, .. } = &Teams::start().await?;
+    let pack = |name: &str, packs: Value| {
+        json!({
+            "pack.yaml": pack_manifest(name, "1.0.0"),
+            "actions/job.yaml": {"name": "job", "runner_type": "noop"},
+            "routes/hook.yaml": {"name": "hook", "webhook": {"url": "https://example.test/a"}, "events": ["failed"], "packs": packs},
+            "rules/nightly.yaml": {
+                "name": "nightly", "enabled": true, "action": {"ref": "core.noop"},
+                "trigger": {"type": "core.st2.webhook", "parameters": {"url": format!("{name}/nightly")}},
+            },
+        })
+    };
+    st2(ana, "pack install .", &pack("db", json!(["*"]))).await?;
+    st2(admin, "pack install .", &pack("ops", json!([]))).await?;
+    let widened = json!({"packs": ["db"], "actions": ["ops.*", "core.noop", "db.job"]});
+    for (route, action, expected) in [
+        ("db", "db.job", json!({"reports_failures": true})),
+        // Its patterns match, but a team's route sees only the work of that team.
+        ("db", "ops.job", json!({"reports_failures": false})),
+        ("ops", "ops.job", json!({"reports_failures": true})),
+        ("ops", "db.job", json!({"reports_failures": false, "widened": widened})),
+    ] {
+        let routes = admin.get(&format!("/v1/routes?pack={route}&coverage_of={action}")).await?;
+        assert_eq!(routes[0]["coverage"], expected, "{route} {action}");
+    }
+    assert!(admin.get("/v1/routes").await?[0].get("coverage").is_none());
+    expect(ana, 403, "GET /routes?coverage_of=zebra.job", Value::Null).await.map(drop)
+}
