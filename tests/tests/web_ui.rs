@@ -56,6 +56,7 @@ browser_tests! {
     hosts: "hosts",
     jobs: "jobs",
     list: "list",
+    many_hosts: "manyHosts",
     live: "live",
     log: "log",
     manual: "manual",

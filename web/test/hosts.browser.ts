@@ -29,7 +29,11 @@ it("generates a key, runs a script on a group, and recovers from a changed host 
   await call(api, "POST", "/policies", { ...policy, policy_type: "action.concurrency.host" });
   const raw = await start(api, "core.remote", { hosts: "host:web1", cmd: "sleep 30", raw: true, timeout: 1 });
   await finished(api, raw.id);
-  await page.goto("/hosts/web1");
+  await page.goto("/hosts");
+  await page
+    .getByRole("row", { name: /web1.*Locked: work may still be running.*Passed/ })
+    .getByRole("link")
+    .click();
   const lock = page.getByRole("region", { name: "Lock", exact: true });
   await lock.getByText("may still be running there").waitFor();
   await checkAccessibility(page);

@@ -10,6 +10,10 @@ export async function setUpHosts(page: Page, fleet: Fleet): Promise<void> {
   const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
   const follow = (name: string) => page.getByRole("link", { name, exact: true }).first().click();
   const region = (name: string) => page.getByRole("region", { name, exact: true });
+  const pick = async (name: string): Promise<void> => {
+    await field("Add a host or group").click();
+    await page.getByRole("option", { name, exact: true }).click();
+  };
   const review = async (name: string): Promise<void> => {
     await picture(page, `hosts-${name}`);
     await checkAccessibility(page);
@@ -53,7 +57,7 @@ export async function setUpHosts(page: Page, fleet: Fleet): Promise<void> {
   await field("Title").fill("Uptime");
   await retype(field("Script"), 'echo "Hello from $HOME"\n');
   await field("Run on").selectOption("hosts");
-  await field("Add a host or group").selectOption({ label: "group:web (3 hosts)" });
+  await pick("group:web (3 hosts)");
   await review("script");
   await click("Save and try");
   await click("Run");
@@ -89,8 +93,12 @@ export async function setUpHosts(page: Page, fleet: Fleet): Promise<void> {
   await page.getByText(`Hello from ${fleet.hosts.web2.directory}`).first().waitFor();
   expect(fleet.gate.log).not.toContain("Failed publickey");
 
+  await page.goto("/actions/linux.wait_for_ssh");
+  await pick("host:web1");
+  expect(await page.getByLabel(/^hostname/).inputValue()).toBe("host:web1");
+
   await page.goto("/actions/core.remote");
-  await field("Add a host or group").selectOption({ label: "group:prod (3 hosts, 1 in maintenance)" });
+  await pick("group:prod (3 hosts, 1 in maintenance)");
   expect(await page.getByLabel(/^hosts/).inputValue()).toBe("group:prod");
   await review("form");
 }

@@ -1,12 +1,39 @@
 import type * as api from "./generated.ts";
-import { orMissing } from "./missing.ts";
-import { request } from "./request.ts";
+import { type Answer, OlderNodeError, request, send } from "./request.ts";
 
-export type { Host, HostChoice, HostDetails, LoginTest, SshKey } from "./generated.ts";
+export type {
+  Host,
+  HostChoice,
+  HostDetails,
+  LastLoginTest,
+  ListedHost,
+  LoginTest,
+  SshKey,
+} from "./generated.ts";
 
-/** Returns the hosts that the user may view; `null` if the node is older. */
-export function listHosts(signal?: AbortSignal): Promise<api.Host[] | null> {
-  return orMissing(request("GET /api/v1/hosts", { signal }));
+const HOSTS_PER_PAGE = 50;
+
+interface PageOfHosts<Entry> {
+  entries: Entry[];
+  /** Number of the entries on all pages. */
+  total: number;
+}
+
+function pageOf<Entry>({ body: entries, headers }: Answer<Entry[]>, search: string): PageOfHosts<Entry> {
+  if (headers.has("X-Limit")) return { entries, total: Number(headers.get("X-Total-Count")) };
+  // A node of 0.5.0 sends all entries, whatever the search is.
+  if (search) throw new OlderNodeError();
+  return { entries, total: entries.length };
+}
+
+/** Returns a page of the hosts that the user may view. */
+export async function listHosts(
+  search: string,
+  offset: number,
+  signal: AbortSignal,
+): Promise<PageOfHosts<api.ListedHost>> {
+  const query = { q: search || undefined, limit: HOSTS_PER_PAGE, offset };
+  return pageOf(await send("GET /api/v1/hosts", { query, signal }), search);
 }
 
 export function getHost(name: string, signal?: AbortSignal): Promise<api.HostDetails> {
@@ -41,12 +68,14 @@ export async function releaseHostLock(name: string): Promise<void> {
   await request("DELETE /api/v1/hosts/{name}/lock", { path: { name } });
 }
 
-/** Returns the groups and hosts that the user's runs of an action may use. */
+/** Returns the first groups and hosts that the user's runs of an action may use. */
 export async function listHostChoices(
   action: string | undefined,
+  search: string,
   signal: AbortSignal,
-): Promise<api.HostChoice[]> {
-  return (await orMissing(request("GET /api/v1/host_choices", { query: { action }, signal }))) ?? [];
+): Promise<PageOfHosts<api.HostChoice>> {
+  const query = { action, q: search || undefined, limit: HOSTS_PER_PAGE };
+  return pageOf(await send("GET /api/v1/host_choices", { query, signal }), search);
 }
 
 export function listSshKeys(signal?: AbortSignal): Promise<api.SshKey[]> {

@@ -1,9 +1,9 @@
-import { useQuery } from "@tanstack/react-query";
-import type { ReactNode } from "react";
+import { queryOptions, useQuery } from "@tanstack/react-query";
+import { type ReactNode, useState } from "react";
 import { type HostChoice, listHostChoices } from "../api/hosts.ts";
+import { Lookup, lookupStatus } from "./Lookup.tsx";
 
-/** Groups come first. Further hosts have to be typed. */
-const MAX_OPTIONS = 1000;
+const LABEL = "Add a host or group";
 
 interface Props {
   action: string | undefined;
@@ -18,28 +18,41 @@ function labelOf({ selector, hosts, in_maintenance }: HostChoice): string {
   return `${selector} (${hosts} ${hosts === 1 ? "host" : "hosts"}${skipped})`;
 }
 
-/** Adds a registered host or group to a list. It appears only if the user may use some. */
-export function HostPicker({ action, text, separator, set }: Props): ReactNode {
-  const { data = [] } = useQuery({
-    queryKey: ["hosts", "choices", action],
-    queryFn: ({ signal }) => listHostChoices(action, signal),
+const choicesQuery = (action: string | undefined, search: string) =>
+  queryOptions({
+    queryKey: ["hosts", "choices", action, search],
+    queryFn: ({ signal }) => listHostChoices(action, search, signal),
   });
-  if (data.length === 0) return null;
+
+/** Adds a registered host or group to a list. It appears only if the user may use some. The node does the search. */
+export function HostPicker({ action, text, separator, set }: Props): ReactNode {
+  const [search, setSearch] = useState<string | null>(null);
+  const first = useQuery(choicesQuery(action, ""));
+  const { data, error, isPending } = useQuery(choicesQuery(action, search?.trim() ?? ""));
+  if (!first.data?.total) return null;
+  const { entries = [], total = 0 } = data ?? {};
   const listed = new Set(text.split(/[\s,]+/));
   const before = text.trim() === "[]" ? "" : text.trim();
+  const options = entries
+    .filter(({ selector }) => !listed.has(selector))
+    .map(choice => ({
+      key: choice.selector,
+      label: labelOf(choice),
+      choose: () => set(before ? before + separator + choice.selector : choice.selector),
+    }));
   return (
-    <select
-      className="input insert"
-      aria-label="Add a host or group"
-      value=""
-      onChange={({ target }) => set(before ? before + separator + target.value : target.value)}
-    >
-      <option value="">Add a host or group</option>
-      {data.slice(0, MAX_OPTIONS).map(choice => (
-        <option key={choice.selector} value={choice.selector} disabled={listed.has(choice.selector)}>
-          {labelOf(choice)}
-        </option>
-      ))}
-    </select>
+    <Lookup
+      attributes={{
+        className: "input insert",
+        "aria-label": LABEL,
+        placeholder: LABEL,
+        spellCheck: false,
+        autoCapitalize: "none",
+      }}
+      search={search}
+      setSearch={setSearch}
+      options={options}
+      status={error?.message ?? lookupStatus(search, options.length, total - entries.length, isPending)}
+    />
   );
 }

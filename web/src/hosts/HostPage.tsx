@@ -11,6 +11,7 @@ import { useBackKey } from "../ui/useBackKey.ts";
 import { loginOf } from "./describe.ts";
 import { HostForm } from "./HostForm.tsx";
 import { HostRuns } from "./HostRuns.tsx";
+import { FailedTestNotice, LastTest } from "./LastTest.tsx";
 import { LockNotice } from "./Lock.tsx";
 import { LoginChecks } from "./LoginChecks.tsx";
 import { MaintenanceDialog, MaintenanceNotice } from "./Maintenance.tsx";
@@ -79,7 +80,11 @@ function Details({ host }: { host: HostDetails }): ReactNode {
         <RejectedKey key={rejected} host={host} fingerprint={rejected} onTrusted={() => testing.mutate()} />
       )}
       {testing.error && <p role="alert">{testing.error.message}</p>}
-      {testing.data && <LoginChecks host={host} test={testing.data} />}
+      {testing.data ? (
+        <LoginChecks host={host} test={testing.data} />
+      ) : (
+        <FailedTestNotice test={host.last_test} />
+      )}
       <section aria-label="Settings">
         <h2>Settings</h2>
         {mode === "edit" ? (
@@ -128,6 +133,7 @@ function Facts({ host }: { host: HostDetails }): ReactNode {
     Selectors: [`host:${host.name}`, ...host.groups.map(group => `group:${group}`)].join(", "),
     "SSH key": host.key ?? "The node's own",
     "Host key": host.host_keys.map(key => key.fingerprint).join(", ") || "None recorded yet",
+    "Last test": <LastTest test={host.last_test} />,
     "Managed by": host.source,
   };
   return (

@@ -1,36 +1,33 @@
-import { useQuery } from "@tanstack/react-query";
+import { useInfiniteQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useRef, useState } from "react";
-import type { Host } from "../api/hosts.ts";
+import type { ListedHost } from "../api/hosts.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
-import { useRowLimit } from "../ui/useRowLimit.tsx";
-import { hasWords } from "../ui/words.ts";
-import { loginOf, stateOf } from "./describe.ts";
+import { More } from "../ui/useRowLimit.tsx";
+import { useSettled } from "../ui/useSettled.ts";
+import { loginOf, troublesOf } from "./describe.ts";
 import { Header } from "./Header.tsx";
 import { HostForm } from "./HostForm.tsx";
+import { LastTest } from "./LastTest.tsx";
 import { hostsQuery } from "./queries.ts";
 
 const route = getRouteApi("/hosts");
-
-const wordsOf = (host: Host): string[] => [
-  `host:${host.name}`,
-  loginOf(host),
-  stateOf(host),
-  ...host.groups.map(group => `group:${group}`),
-];
 
 export function HostsPage(): ReactNode {
   const { q = "" } = route.useSearch();
   const navigate = route.useNavigate();
   const { isAdmin } = useSession().user;
-  const { data, error, isPending, refetch } = useQuery(hostsQuery);
+  const search = useSettled(q.trim());
+  const list = useInfiniteQuery(hostsQuery(search));
+  const { data, error, isPending, isPlaceholderData, refetch } = list;
   const [isAdding, setAdding] = useState(false);
-  const found = data?.filter(host => hasWords(q, wordsOf(host))) ?? [];
-  const [limit, more] = useRowLimit(`hosts ${q}`, found.length);
+  // A host that is added between two pages shifts another onto both.
+  const found = [...new Map(data?.pages.flatMap(page => page.entries).map(host => [host.id, host])).values()];
+  const unread = (data?.pages.at(-1)?.total ?? 0) - found.length;
   const table = useRef<HTMLTableElement>(null);
   useRowKeys(table);
   return (
@@ -38,7 +35,7 @@ export function HostsPage(): ReactNode {
       <Header>
         <SearchField
           name="Search hosts"
-          placeholder="Name, address or group"
+          placeholder="Name, address, group or state"
           text={q}
           onChange={q => void navigate({ search: { q }, replace: true })}
         />
@@ -50,7 +47,6 @@ export function HostsPage(): ReactNode {
       </Header>
       {isPending && <Skeleton />}
       {error && <Failure error={error} retry={refetch} />}
-      {data === null && <Notice title="Upgrade this node to register hosts" />}
       {isAdding && (
         <section className="host-card" aria-label="New host">
           <h2>New host</h2>
@@ -61,11 +57,17 @@ export function HostsPage(): ReactNode {
           />
         </section>
       )}
-      {data && found.length === 0 && !isAdding && (
+      {data && found.length === 0 && !isPlaceholderData && !isAdding && (
         <Notice
-          title={q ? `No hosts match "${q}"` : isAdmin ? "No hosts yet" : "You have no access to any host"}
+          title={
+            search
+              ? `No hosts match "${search}"`
+              : isAdmin
+                ? "No hosts yet"
+                : "You have no access to any host"
+          }
         >
-          {isAdmin && !q && (
+          {isAdmin && !search && (
             <>
               <p>
                 First <Link to="/ssh-keys">generate an SSH key</Link>. Then add hosts here, or from an Ansible
@@ -77,7 +79,7 @@ export function HostsPage(): ReactNode {
         </Notice>
       )}
       {found.length > 0 && (
-        <table className="rows" aria-label="Hosts" ref={table}>
+        <table className="rows" aria-label="Hosts" aria-busy={isPlaceholderData} ref={table}>
           <thead>
             <tr>
               <th>Name</th>
@@ -85,28 +87,50 @@ export function HostsPage(): ReactNode {
               <th>Groups</th>
               <th>SSH key</th>
               <th>State</th>
+              <th>Last test</th>
             </tr>
           </thead>
           <tbody>
-            {found.slice(0, limit).map(host => (
-              <tr key={host.id}>
-                <td data-label="Name">
-                  <Link to="/hosts/$name" params={{ name: host.name }}>
-                    {host.name}
-                  </Link>
-                </td>
-                <td data-label="Login">{loginOf(host)}</td>
-                <td data-label="Groups">{host.groups.join(", ")}</td>
-                <td data-label="SSH key">{host.key}</td>
-                <td data-label="State">
-                  {host.maintenance || host.rejected_key ? <b>{stateOf(host)}</b> : stateOf(host)}
-                </td>
-              </tr>
+            {found.map(host => (
+              <Row key={host.id} host={host} />
             ))}
           </tbody>
         </table>
       )}
-      {more}
+      {list.hasNextPage && (
+        <More
+          key={`${search} ${data?.pages.length}`}
+          count={unread}
+          onWanted={() => list.isFetchingNextPage || void list.fetchNextPage()}
+        />
+      )}
     </div>
+  );
+}
+
+function Row({ host }: { host: ListedHost }): ReactNode {
+  const troubles = troublesOf(host);
+  return (
+    <tr>
+      <td data-label="Name">
+        <Link to="/hosts/$name" params={{ name: host.name }}>
+          {host.name}
+        </Link>
+      </td>
+      <td data-label="Login">{loginOf(host)}</td>
+      <td data-label="Groups">{host.groups.join(", ")}</td>
+      <td data-label="SSH key">{host.key}</td>
+      <td data-label="State">
+        {troubles.length === 0 && "In service"}
+        {troubles.map(trouble => (
+          <b key={trouble} className="host-trouble">
+            {trouble}
+          </b>
+        ))}
+      </td>
+      <td data-label="Last test">
+        <LastTest test={host.last_test} />
+      </td>
+    </tr>
   );
 }

@@ -3,18 +3,10 @@ import type { ReactNode } from "react";
 import type { Host, LoginTest } from "../api/hosts.ts";
 import { useSession } from "../session.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
+import { LOGIN_STEPS } from "./describe.ts";
 import { PublicKey } from "./PublicKey.tsx";
 import { sshKeysQuery } from "./queries.ts";
 
-const STEPS: Record<LoginTest["checks"][number]["step"], string> = {
-  name: "Name",
-  jump_host: "Jump host",
-  connection: "Connection",
-  host_key: "Host key",
-  login: "Login",
-  sudo: "sudo",
-  node_key: "Node's key",
-};
 const ICONS = { ok: "succeeded", warning: "pending", failed: "failed" } as const;
 const PREFIXES = { ok: "", warning: "Warning: ", failed: "Failed: " };
 
@@ -32,7 +24,7 @@ export function LoginChecks({ host, test }: { host: Host; test: LoginTest }): Re
           <div key={step}>
             <dt>
               <StatusIcon status={ICONS[state]} />
-              {STEPS[step]}
+              {LOGIN_STEPS[step]}
             </dt>
             <dd>
               <p>

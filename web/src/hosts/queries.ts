@@ -1,14 +1,25 @@
-import { queryOptions, useMutation, useQueryClient } from "@tanstack/react-query";
+import {
+  infiniteQueryOptions,
+  keepPreviousData,
+  queryOptions,
+  useMutation,
+  useQueryClient,
+} from "@tanstack/react-query";
 import { getHost, listHosts, listSshKeys } from "../api/hosts.ts";
 
 /** Runs record host keys, and a maintenance can end by itself. */
 export const REFRESH_INTERVAL = 10_000;
 
-export const hostsQuery = queryOptions({
-  queryKey: ["hosts", "all"],
-  queryFn: ({ signal }) => listHosts(signal),
-  staleTime: 0,
-});
+export const hostsQuery = (search: string) =>
+  infiniteQueryOptions({
+    queryKey: ["hosts", "list", search],
+    queryFn: ({ pageParam, signal }) => listHosts(search, pageParam, signal),
+    initialPageParam: 0,
+    getNextPageParam: ({ entries, total }, _, offset) =>
+      entries.length > 0 && offset + entries.length < total ? offset + entries.length : undefined,
+    placeholderData: keepPreviousData,
+    staleTime: 0,
+  });
 
 export const hostQuery = (name: string) =>
   queryOptions({

@@ -21,7 +21,7 @@ export function useRowLimit(list: string, total: number): [limit: number, more: 
 }
 
 /** A button that also presses itself when it comes into view. */
-function More({ count, onWanted }: { count: number; onWanted: () => void }): ReactNode {
+export function More({ count, onWanted }: { count: number; onWanted: () => void }): ReactNode {
   const button = useRef<HTMLButtonElement>(null);
   useEffect(() => {
     const observer = new IntersectionObserver(entries => {
