@@ -45,6 +45,10 @@ impl Fleet {
         Ok(std::fs::remove_file(self.path("gate"))?)
     }
 
+    async fn kept_locks(&self) -> Result<Vec<String>> {
+        super::lists::names(&self.admin, "/v1/hosts?q=locked&limit=9").await
+    }
+
     fn log(&self) -> String {
         std::fs::read_to_string(self.path("log")).unwrap_or_default()
     }
@@ -147,6 +151,8 @@ async fn an_unconfirmed_host_is_reported_and_stays_locked_until_its_command_ends
     let next = fleet.admin.run("ops.mark", json!({"hosts": "host:web1"})).await?;
     assert_has(fleet.until_waiting(&next, UNCONFIRMED).await, &format!("host web1. A command of execution {task}"));
     assert_has(fleet.st2("host get web1")?, "locked, because work may still be running");
+    assert_has(fleet.st2("host list --width 200")?, "locked, because work may still be running");
+    assert_eq!(fleet.kept_locks().await?, ["web1"]);
     fleet.outcome(&fleet.admin, "ops.mark", json!({"hosts": "host:web2"})).await?;
 
     // A check that finds the command neither stops it nor releases the host. The second login shows that one has ended.
@@ -219,11 +225,13 @@ async fn a_workflow_that_is_set_to_failed_keeps_its_hosts_while_a_step_runs() ->
     let id = fleet.admin.run("ops.roll", json!({"hosts": ["host:web1"]})).await?;
     fleet.until_log("(").await;
     assert_has(fleet.refusal("host release web1"), "no lock to release");
+    assert_eq!(fleet.kept_locks().await?, [""; 0]);
     let reply =
         fleet.admin.call(Method::PUT, &format!("/v1/executions/{id}"), Some(&json!({"status": "failed"}))).await?;
     assert_eq!(reply.status, 200, "{}", reply.text);
     let next = fleet.admin.run("ops.mark", json!({"hosts": "host:web1"})).await?;
     fleet.until_waiting(&next, "The run that locked it has ended, but execution").await;
+    assert_eq!(fleet.kept_locks().await?, ["web1"]);
     fleet.open_gate()?;
     assert_eq!(fleet.status(&next).await, "succeeded");
     assert_eq!(fleet.log(), "()1");
