@@ -4,7 +4,7 @@ use anyhow::Result;
 use model::Status;
 
 use super::{approvals, require};
-use crate::scenario::{Part, SHARED_HOST, Switch};
+use crate::scenario::{APPROVE, Part, SHARED_HOST, Switch};
 use crate::world::{Work, World};
 
 pub fn on_request(world: &World, approval: &Work) -> Result<()> {
@@ -49,8 +49,15 @@ fn require_covered<'a>(world: &'a World, work: &Work, guarded: &Work, mut asked:
     }
     if input.hosts.contains_key("late") {
         let is_shown = asked.iter().any(|approval| approval.shown.contains("late, "));
+        // A run keeps the members of its first approval, so a later approval also covers a host that has left since.
+        let is_kept = world.downwards(world.root(work)).any(|earlier| {
+            earlier.action == APPROVE
+                && earlier.status == Status::Succeeded
+                && asked.iter().all(|approval| earlier.setup <= approval.setup)
+                && world.setup_at_request(earlier).has(&Switch::HostJoined)
+        });
         require!(
-            is_shown || seen().any(|setup| setup.has(&Switch::HostJoined)),
+            is_shown || is_kept || seen().any(|setup| setup.has(&Switch::HostJoined)),
             "hosts-approved",
             "{work} ran on a host that joined after its approval"
         );
