@@ -45,7 +45,7 @@ struct StoredInstance {
     body: TaskBody,
 }
 
-/// The stored parts of an Orquesta workflow, from which [`Self::into_outline`] computes its outline.
+/// The stored parts of an Orquesta workflow, from which its outline is computed.
 struct OrquestaRows {
     conductor: Conductor,
     instances: Vec<StoredInstance>,
