@@ -1,5 +1,5 @@
 /** `ana` has nothing but a shared workflow, which runs on three hosts. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
@@ -117,6 +117,32 @@ it("sees at once that a cancellation has begun", async () => {
   await page.clock.resume();
   release();
   await status("Canceled");
+});
+
+it("follows a run within seconds, although she has no event stream", async () => {
+  const steps = [{ name: "ask", approve: { title: "Go?" } }, ACTION.steps[0]];
+  await call(api, "POST", "/actions", { ...ACTION, pack: "ops", name: "asks", title: "Ask first", steps });
+  await call(api, "POST", "/rbac/shares/ops.asks", { user: "ana" });
+  for (const { directory } of Object.values(fleet.hosts)) rmSync(join(directory, "go"), { force: true });
+  await enter("/actions/ops.asks");
+  await page.getByLabel("Hosts", { exact: true }).waitFor();
+  // Without the slow reads of all pages, only the run's page can notice a change.
+  await page.addInitScript(() => {
+    Reflect.deleteProperty(globalThis, "SharedWorker");
+    const later = setTimeout;
+    Object.assign(globalThis, {
+      setTimeout: (run: () => void, delay = 0) => (delay < 10_000 ? later(run, delay) : 0),
+    });
+  });
+  await page.reload();
+  await click("Run");
+  await status("Needs approval");
+  const [{ id }] = await call<[{ id: string }]>(api, "GET", "/inquiries");
+  await call(api, "PUT", `/inquiries/${id}`, { id, response: { approved: true } });
+  await status("Running");
+  await page.getByText("3 running").waitFor();
+  release();
+  await status("Succeeded");
 });
 
 it("reads the log in order, with the host of each line", async () => {

@@ -1,7 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { lazy, type ReactNode, Suspense, useRef, useState } from "react";
-import { cancelExecution, changeStatus, type Row } from "../api/executions.ts";
+import { cancelExecution, changeStatus, getWait, type Row } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { isCancelable, isCompleted, isFailed, type Status } from "../api/status.ts";
 import { useActionPermissions, useCan, useCanEdit } from "../permissions.ts";
@@ -15,7 +15,6 @@ import { EndedBy } from "./EndedBy.tsx";
 import { HostLinks } from "./HostLinks.tsx";
 import { executionQuery } from "./queries.ts";
 import type { Selection } from "./rerunChoices.ts";
-import { findWait } from "./waits.ts";
 
 const RerunDialog = lazy(async () => ({ default: (await import("./RerunDialog.tsx")).RerunDialog }));
 
@@ -151,8 +150,8 @@ function Actions({ raw, row, awaitsResponse, selection }: Props): ReactNode {
   const canceling = useMutation({ mutationFn: () => cancelExecution(row.id), onSuccess: refresh });
   const isAsking = row.isWorkflow && row.status === "paused" && awaitsResponse;
   const wait = useQuery({
-    queryKey: ["row's wait", row.id, row.status],
-    queryFn: () => findWait(row.id),
+    queryKey: ["wait", row.id, row.status],
+    queryFn: ({ signal }) => getWait(row.id, signal),
     enabled: isAsking,
     retry: false,
   });

@@ -1,16 +1,22 @@
 import { type Query, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useCallback, useEffect, useRef } from "react";
+import { isForbidden } from "../api/every.ts";
 import type { Row } from "../api/executions.ts";
+import type { Inquiry } from "../api/inquiries.ts";
 import { isCompleted, type Status } from "../api/status.ts";
 import type { Workflow, WorkflowTask } from "../api/workflow.ts";
+import { inquiriesQuery } from "../inquiries/queries.ts";
 import type { Message } from "../live/connection.ts";
 import { useLive } from "../live/live.ts";
+import { useCan } from "../permissions.ts";
 import { executionQuery } from "./queries.ts";
 
 /** Queries about executions, by the first part of their keys. */
 const KINDS = ["execution", "workflow", "decisive", "result", "items"];
 /** The state of a workflow is read again at most this often: a thousand items change it many times a second. */
 const REFRESH_INTERVAL = 1000;
+/** Time between two reads for a user who may not follow the event stream. */
+const POLL_INTERVAL = 1500;
 
 /** The result of a completed execution is final, and may be many megabytes. */
 function mayHaveChanged({ queryKey: [kind, , status], state }: Query): boolean {
@@ -46,6 +52,8 @@ export function useRunEvents(root: string): void {
     shownStatus.current = status;
   }, [status, root, refresh]);
 
+  usePolling(root, status);
+
   const onMessage = useCallback(
     (message: Message) => {
       if (message.kind === "lost") {
@@ -72,6 +80,32 @@ export function useRunEvents(root: string): void {
   // Its status is in the title, which a hidden tab shows too.
   useLive(onMessage, root);
 }
+
+/**
+ * Stands in for the events that a user without `stream_view` doesn't get. It reads only what the page shows, so the number
+ * of requests doesn't depend on the number of items.
+ */
+function usePolling(root: string, status: Status | undefined): void {
+  const client = useQueryClient();
+  const isOver = status !== undefined && isCompleted(status);
+  const isNeeded = useCan("stream_view") === false && status !== undefined;
+  useQuery({
+    // The end of the execution causes one last read.
+    queryKey: ["polling", root, isOver],
+    queryFn: async () => {
+      const predicate = (query: Query): boolean => mayHaveChanged(query) && !isForbidden(query.state.error);
+      await client.invalidateQueries({ predicate }, { cancelRefetch: false });
+      // A finished approval must leave the page together with the status that it caused.
+      if (client.getQueryData<Inquiry[]>(inquiriesQuery.queryKey)?.some(isBelow(root)))
+        await client.invalidateQueries({ queryKey: inquiriesQuery.queryKey, exact: true });
+      return null;
+    },
+    enabled: isNeeded && (!isOver || client.getQueryData(["polling", root, false]) !== undefined),
+    refetchInterval: !isOver && POLL_INTERVAL,
+  });
+}
+
+const isBelow = (root: string) => (inquiry: Inquiry) => inquiry.ancestors?.includes(root);
 
 /** Shows the latest states of a workflow's children at once. Items are counted by the server. */
 function update(workflow: Workflow, changed: Row[]): Workflow {

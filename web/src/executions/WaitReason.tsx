@@ -4,6 +4,7 @@ import type { ReactNode } from "react";
 import type { Row, Wait } from "../api/executions.ts";
 import { groupOf } from "../api/status.ts";
 import { findWait, ordinal, runnerWaitText } from "../execution/waits.ts";
+import { useCan } from "../permissions.ts";
 import { useNow } from "../time/clock.ts";
 import { Time } from "../time/Time.tsx";
 
@@ -23,6 +24,7 @@ function Reason({ row }: { row: Row }): ReactNode {
   const { data } = useQuery({
     queryKey: ["row's wait", row.id, row.status],
     queryFn: () => findWait(row.id),
+    enabled: useCan("execution_list") === true,
     refetchInterval: INTERVAL,
     retry: false,
   });
