@@ -20,6 +20,11 @@ import { endSession, sessionQuery } from "./session.ts";
 
 const moved = oldAddress(location.hash);
 if (moved) history.replaceState(null, "", moved);
+// In a tab that shows `/`, such a link changes only the fragment, and the browser loads nothing.
+window.addEventListener("hashchange", ({ newURL }) => {
+  const moved = oldAddress(new URL(newURL).hash);
+  if (moved) location.replace(moved);
+});
 
 const client = new QueryClient({
   queryCache: new QueryCache({

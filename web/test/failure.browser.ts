@@ -151,6 +151,15 @@ describe("from a failure to its cause", () => {
     await context.close();
   });
 
+  it("follows such an address in a tab that is already open", async () => {
+    const { context, page } = await visit(browser, "/", signedIn);
+    await page.getByRole("navigation", { name: "Pages" }).waitFor();
+    await page.evaluate(id => location.assign(`#/history/${id}/general`), failed);
+    await page.waitForURL(`**/executions/${failed}`);
+    await page.getByRole("heading", { name: "acme.release" }).waitFor();
+    await context.close();
+  });
+
   it("works by keyboard alone", async () => {
     const { context, page } = await visit(browser, "/executions", signedIn);
     await page.getByRole("table", { name: "Executions" }).waitFor();
