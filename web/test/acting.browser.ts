@@ -1,7 +1,7 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Browser, BrowserContextOptions } from "playwright-core";
+import type { Browser, BrowserContextOptions, Route } from "playwright-core";
 import { afterAll, beforeAll, expect, inject, it } from "vitest";
 import {
   type Api,
@@ -108,6 +108,36 @@ it("lists favourites first", async () => {
   await page.getByRole("link", { name: "hold", exact: true }).waitFor();
   expect(await favourites.count()).toBe(0);
   expect(faults).toEqual([]);
+  await context.close();
+});
+
+it("keeps a choice that is made while an earlier one is being saved", async () => {
+  const { context, page, faults } = await visit(browser, "/actions/acme.probe", signedIn);
+  const favourite = page.getByRole("button", { name: "Favorite" });
+  const saves: Route[] = [];
+  await page.route("**/keys/squall.ui*", route =>
+    route.request().method() === "PUT" ? void saves.push(route) : route.continue(),
+  );
+  const countSaves = (count: number) => expect.poll(() => saves.length, { timeout: TIMEOUT }).toBe(count);
+  await favourite.click();
+  await countSaves(1);
+  await favourite.click();
+  await saves[0]?.continue();
+  await countSaves(2);
+  expect(await favourite.getAttribute("aria-pressed")).toBe("false");
+  await Promise.all([saves[1]?.request().response(), saves[1]?.continue()]);
+  expect(faults).toEqual([]);
+  await context.close();
+});
+
+it("keeps the user's menu in view in a low window", async () => {
+  const viewport = { width: 1280, height: 700 };
+  const { context, page } = await visit(browser, "/actions", { ...signedIn, viewport });
+  await page.getByText("Healthy").waitFor();
+  const box = await page.getByTitle("Settings").boundingBox();
+  expect(box && box.y + box.height).toBeLessThanOrEqual(viewport.height);
+  await picture(page, "low-window");
+  await checkAccessibility(page);
   await context.close();
 });
 
@@ -307,7 +337,8 @@ it("says who was faster with the answer to an inquiry", async () => {
   await call(api, "PUT", `/inquiries/${id}`, { id, response: { rack: "12" } });
   await page.getByText("st2admin has already responded.").waitFor();
   await checkAccessibility(page);
-  await page.getByRole("link", { name: "View execution" }).click();
+  const card = page.getByRole("article").filter({ hasText: "st2admin has already responded." });
+  await card.getByRole("link", { name: "View execution" }).click();
   await page.getByText("Answered by st2admin").waitFor();
   expect(faults).toEqual([]);
   await context.close();

@@ -1,5 +1,5 @@
 import { queryOptions, useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { useEffect } from "react";
+import { useEffect, useRef } from "react";
 import { changeSettings, readSettings, type Settings } from "../api/settings.ts";
 import { onPreferenceChange, takePreferences } from "../preference.ts";
 
@@ -19,6 +19,8 @@ export function useSettingsChange() {
   const client = useQueryClient();
   return useMutation({
     mutationFn: changeSettings,
+    // Changes are saved one after another, so that the latest one lasts.
+    scope: { id: "settings" },
     onSuccess: settings => client.setQueryData(settingsQuery.queryKey, settings),
   });
 }
@@ -30,20 +32,24 @@ const SAVE_DELAY = 1000;
 export function usePreferenceSync(): void {
   const preferences = useSettings()?.preferences;
   const { mutate } = useSettingsChange();
+  // These choices are newer than any answer of the node.
+  const unsaved = useRef(new Map<string, string>()).current;
   useEffect(() => {
-    if (preferences) takePreferences(preferences);
-  }, [preferences]);
+    if (preferences) takePreferences({ ...preferences, ...Object.fromEntries(unsaved) });
+  }, [preferences, unsaved]);
   useEffect(() => {
-    let changed: Record<string, string> = {};
     let timer: ReturnType<typeof setTimeout> | undefined;
     const save = (): void => {
-      const preferences = changed;
+      const preferences = Object.fromEntries(unsaved);
       timer = undefined;
-      changed = {};
-      mutate(old => ({ ...old, preferences: { ...old.preferences, ...preferences } }));
+      mutate(old => ({ ...old, preferences: { ...old.preferences, ...preferences } }), {
+        onSuccess: () => {
+          for (const [name, value] of unsaved) if (preferences[name] === value) unsaved.delete(name);
+        },
+      });
     };
     const stop = onPreferenceChange((name, value) => {
-      changed[name] = value;
+      unsaved.set(name, value);
       timer ??= setTimeout(save, SAVE_DELAY);
     });
     return () => {
@@ -52,5 +58,5 @@ export function usePreferenceSync(): void {
       clearTimeout(timer);
       save();
     };
-  }, [mutate]);
+  }, [mutate, unsaved]);
 }
