@@ -176,9 +176,10 @@ function Run({ action, from, initial, isRunbook }: RunProps): ReactNode {
             />
           )}
           {!isRunbook && fixed.length > 0 && (
-            <p className="fixed">
-              Immutable parameters: <code>{fixed.join(" ")}</code>
-            </p>
+            <details className="fixed">
+              <summary>Immutable parameters</summary>
+              <code>{fixed.join(" ")}</code>
+            </details>
           )}
         </>
       )}

@@ -13,6 +13,7 @@ import { groupOf, isCompleted } from "../api/status.ts";
 import { canHideRejection, useRejection } from "../execution/useRejection.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
 import { Elapsed, Time } from "../time/Time.tsx";
+import { nameUploads } from "../ui/packPaths.ts";
 import { CellFilter } from "./CellFilter.tsx";
 import type { Column, ColumnName } from "./columns.ts";
 import { WaitReason } from "./WaitReason.tsx";
@@ -95,7 +96,7 @@ const Cells = memo(function Cells(props: CellsProps & { isUsed: boolean }): Reac
         {row.task && (
           <small>{row.rootAction ? `${row.task.name} in ${row.rootAction}` : row.task.name} </small>
         )}
-        <span title={row.about}>{row.about}</span>
+        <span title={row.about}>{nameUploads(row.about)}</span>
       </td>
       {columns.slice(isWide ? 1 : 0).map(({ name }) => (
         <Cell key={name} name={name} row={row} isUsed={isUsed} />

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { shortenPackPaths } from "./packPaths.ts";
+import { nameUploads, shortenPackPaths } from "./packPaths.ts";
 
 const REVISION = "/var/lib/squall/packs/.content/acme/6b30319fa98e42ecad4a6a80";
 
@@ -14,4 +14,9 @@ it("names the files of a pack from the pack on", () => {
 it("leaves other paths as they are", () => {
   const text = 'File "/usr/lib/python3/json/decoder.py"\ncopied /opt/stackstorm/packs/acme/actions/a.sh';
   expect(shortenPackPaths(text)).toBe(text);
+});
+
+it("names an upload without its address", () => {
+  const about = 'packs=["squall://uploads/6b30319fa98e42ecad4a6a80","acme"]  force=true';
+  expect(nameUploads(about)).toBe('packs=["uploaded pack","acme"]  force=true');
 });

@@ -7,3 +7,8 @@ const FRAME = /(?<=File ")\/[^"\n]*?\/packs\/([\w-]+)\/(?=(?:actions|sensors|lib
 export function shortenPackPaths(text: string): string {
   return text.replace(REVISION, "$1/").replace(FRAME, "$1/");
 }
+
+/** Replaces the internal address of an uploaded pack, which may be cut short, by words. */
+export function nameUploads(text: string): string {
+  return text.replace(/squall:\/\/uploads\/\w*/g, "uploaded pack");
+}
