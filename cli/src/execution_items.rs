@@ -13,7 +13,7 @@ use crate::output::{Format, execution, items, value};
 use crate::terminal::{print_line, print_warning};
 
 /// Number of rows that are shown without `--all-items`.
-const BRIEF_ROWS: i64 = 30;
+const BRIEF_ROWS: u8 = 30;
 const PAGE_ROWS: i64 = 1_000;
 
 /// Returns the table that follows an execution with several items, with a blank line before it. Returns `None` for output that
@@ -25,7 +25,7 @@ pub async fn brief(context: &Context, document: &Value) -> Option<String> {
         return None;
     }
     let id = value::text(document, "id");
-    let mut table = match page(context, id, 0, BRIEF_ROWS).await {
+    let mut table = match page(context, id, 0, i64::from(BRIEF_ROWS) + 1).await {
         Ok(table) => table.filter(|table| table.total > 1)?,
         // A user may run an action without being permitted to view its executions.
         Err(Error::Http { status: 403, .. }) => return None,
@@ -34,12 +34,21 @@ pub async fn brief(context: &Context, document: &Value) -> Option<String> {
             return None;
         }
     };
-    table.rows.retain(|row| row.state != RowState::NotStarted);
+    shorten(&mut table);
     let text = format!("\n{}", items::format(&table, &context.style));
     Some(match table.total.saturating_sub(table.rows.len() as u64) {
         0 => text,
         count => format!("{text}\n\nTo see {count} more: st2 execution get {id} --all-items"),
     })
+}
+
+/// Leaves out the untouched rows and those beyond the limit. A single one is kept, since its line is no longer than the hint.
+fn shorten(table: &mut ExecutionTable) {
+    let touched = table.rows.iter().take_while(|row| row.state != RowState::NotStarted);
+    let shown = touched.count().min(usize::from(BRIEF_ROWS));
+    if table.total > shown as u64 + 1 {
+        table.rows.truncate(shown);
+    }
 }
 
 /// Returns `true` if the table takes the place of the list of tasks, which has a line for each step of each item.
@@ -82,4 +91,22 @@ fn may_have_items(document: &Value) -> bool {
 fn is_steps(document: &Value) -> bool {
     let file = value::text(document, "action.metadata_file").strip_prefix("actions/");
     execution::is_workflow(document) && file == Some(value::text(document, "action.entry_point"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn single_row_is_never_left_out() {
+        let shown = |failed: usize, untouched: usize| {
+            let row = |state: &str| json!({"name": "a", "is_host": true, "state": state, "cells": []});
+            let rows = [vec![row("failed"); failed], vec![row("not_started"); untouched]].concat();
+            let rows = serde_json::from_value(json!(rows)).unwrap();
+            let mut table = ExecutionTable { rows, total: (failed + untouched) as u64, ..ExecutionTable::default() };
+            shorten(&mut table);
+            table.rows.len()
+        };
+        assert_eq!([shown(7, 1), shown(7, 2), shown(31, 0), shown(31, 1), shown(32, 0)], [8, 7, 31, 30, 30]);
+    }
 }

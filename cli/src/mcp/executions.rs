@@ -20,6 +20,8 @@ use crate::output::value;
 const PAGE_SIZE: usize = 25;
 const MAX_WAIT_SECONDS: u64 = 30;
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
+const HOSTS_NOTE: &str = "hosts may be incomplete, because it has only the failed commands that the result reports. \
+                          items counts every host or item that has failed, and says which were rolled back.";
 
 /// Lists executions, latest first.
 #[derive(Deserialize, JsonSchema)]
@@ -92,8 +94,9 @@ fn bounded(value: Value) -> Value {
 }
 
 /// Explains an execution: its result, the cause of its failure, or what it is waiting for. items groups its hosts or other
-/// items by state; only those in succeeded have completed all steps and weren't rolled back. For the outcome of each task of a
-/// workflow, call list_executions with parent.
+/// items by state; only those in succeeded have completed all steps and weren't rolled back. Rolled back means only that
+/// rollback_steps have succeeded. For the outcome of each task of a workflow,
+/// call list_executions with parent.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ExplainExecution {
@@ -139,6 +142,10 @@ impl ToolCall for ExplainExecution {
                 }
             }
             if let Some(items) = items(session, self.id).await {
+                let failure = answer.get_mut("failure").and_then(Value::as_object_mut);
+                if let Some(failure) = failure.filter(|_| items["total"].as_u64() > Some(0)) {
+                    failure.insert("hosts_note".to_owned(), HOSTS_NOTE.into());
+                }
                 answer["items"] = items;
             }
             return Ok(answer);

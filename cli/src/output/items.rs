@@ -55,13 +55,10 @@ fn step_grid(table: &ExecutionTable, style: &Style) -> Vec<Vec<String>> {
 
 /// Has only the step that explains each row's state.
 fn narrow_grid(table: &ExecutionTable, style: &Style) -> Vec<Vec<String>> {
-    let has_rollback = table.rows.iter().any(|row| row.rollback.is_some());
     let line = |row: &TableRow| {
-        let step = one_line(row.step.as_deref().unwrap_or_default());
-        start(row, style).into_iter().chain([step]).chain(row.rollback.map(|state| state.label().to_owned())).collect()
+        start(row, style).into_iter().chain([one_line(row.step.as_deref().unwrap_or_default())]).collect()
     };
-    let last = has_rollback.then(|| "rollback".to_owned());
-    let headings = headings(table).into_iter().chain(["step".to_owned()]).chain(last).collect();
+    let headings = headings(table).into_iter().chain(["step".to_owned()]).collect();
     std::iter::once(headings).chain(table.rows.iter().map(line)).collect()
 }
 
@@ -70,7 +67,8 @@ fn headings(table: &ExecutionTable) -> [String; 2] {
 }
 
 fn start(row: &TableRow, style: &Style) -> [String; 2] {
-    [one_line(&row.name), style.status(row.state.label())]
+    let state = style.status(row.state.label());
+    [one_line(&row.name), row.remark().map_or_else(|| state.clone(), |remark| format!("{state}, {remark}"))]
 }
 
 const fn mark(cell: Option<&TableCell>) -> &'static str {
@@ -130,7 +128,7 @@ mod tests {
                 {"path": "ask", "name": "ask", "counts": {}, "once": {"state": "succeeded"}},
                 {"path": "patch.install", "name": "install", "counts": {}},
                 {"path": "patch.wait_until_healthy", "name": "wait_until_healthy", "counts": {}},
-                {"path": "undo", "name": "undo", "cleanup": "on_failure", "counts": {}},
+                {"path": "undo", "name": "undo", "cleanup": "on_failure", "is_rollback": true, "counts": {"succeeded": 1}},
             ],
             "rows": [
                 {"name": "web2", "is_host": true, "state": "failed", "step": "patch.install", "rollback": "succeeded",
@@ -141,6 +139,7 @@ mod tests {
                  "cells": [null, {"state": "succeeded"}, {"state": "succeeded"}, null]},
             ],
             "total": 2, "counts": {"failed": 1, "succeeded": 1}, "has_only_hosts": true, "reruns": [], "omissions": [],
+            "failures": {"rolled_back": 1, "rollback_failed": 0, "unreached": 0},
         });
         let style = Style { format: Format::Human, colour: false, unicode: false, zone: Zone::UTC, columns };
         format(&serde_json::from_value(table).unwrap(), &style)
@@ -148,22 +147,21 @@ mod tests {
 
     #[test]
     fn each_step_has_a_column_and_causes_are_whole() {
-        let expected = r"Of 2 hosts: 1 failed, 1 succeeded.
+        let expected = r"Of 2 hosts: 1 failed (of these, 1 rolled back), 1 succeeded.
+The rollback ran these steps of on_failure: undo.
 
-host  state      install  wait_until_healthy  undo
-web2  failed     FAILED   -                   ok
+host  state                install  wait_until_healthy  undo
+web2  failed, rolled back  FAILED   -                   ok
     patch.install: No space left on device\x1b[2J, although
     it has been cleaned
-web1  succeeded  ok       ok";
+web1  succeeded            ok       ok";
         assert_eq!(printed(60), expected);
     }
 
     #[test]
     fn steps_that_do_not_fit_give_way_to_the_deciding_one() {
         let text = printed(45);
-        assert!(
-            text.contains("\nhost  state      step           rollback\nweb2  failed     patch.install  succeeded\n")
-        );
+        assert!(text.contains("\nhost  state                step\nweb2  failed, rolled back  patch.install\n"));
         assert!(text.lines().all(|line| line.len() <= 45), "{text}");
     }
 }

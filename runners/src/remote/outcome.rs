@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use domain::executions::show::fault::CONNECTION_ERROR;
 use model::execution::remote_work::HOST_FLAG;
 use model::{FileRef, Json, JsonMap, Status};
 use serde_json::{Value, json};
@@ -94,7 +95,7 @@ impl HostOutcome {
             CommandEnd::RejectedByShell => {
                 (CONNECTION_CODE, false, Some("The login shell rejected the command.".to_owned()))
             }
-            CommandEnd::Unreachable(error) => (CONNECTION_CODE, false, Some(format!("Connection error. {error}"))),
+            CommandEnd::Unreachable(error) => (CONNECTION_CODE, false, Some(format!("{CONNECTION_ERROR}{error}"))),
             CommandEnd::Failed(error) | CommandEnd::Abandoned(error) => (CONNECTION_CODE, false, Some(error)),
         };
         let mut value = shell_result(succeeded, code, form.apply(self.stdout), form.apply(self.stderr));

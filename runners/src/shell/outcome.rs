@@ -13,7 +13,7 @@ const TERMINATED_CODE: i32 = -15;
 
 /// Exit code and error of a step's script, or of a command on a host, whose execution was stopped.
 pub const STOPPED_CODE: i32 = -1;
-pub const STOPPED_TEXT: &str = "the execution was stopped";
+pub const STOPPED_TEXT: &str = domain::executions::show::fault::STOPPED_TEXT;
 
 /// Returns the error of an action that was stopped after its timeout, as in StackStorm.
 pub fn timeout_text(seconds: u64) -> String {

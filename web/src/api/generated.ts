@@ -5388,6 +5388,15 @@ export interface components {
             counts: {
                 [key: string]: number;
             };
+            /**
+             * @description The outcomes of all failed rows, whatever the query.
+             * @default {
+             *       "rolled_back": 0,
+             *       "rollback_failed": 0,
+             *       "unreached": 0
+             *     }
+             */
+            failures: components["schemas"]["FailureCounts"];
             /** @description `true` if there are rows, and all of them are hosts. */
             has_only_hosts: boolean;
             /** @description The execution of which this one is a re-run. */
@@ -5437,6 +5446,18 @@ export interface components {
         FailedHost: {
             name: string;
             cause: string | null;
+        };
+        /** @description Numbers of failed rows. Each row counts at most once. */
+        FailureCounts: {
+            /** Format: uint64 */
+            rolled_back: number;
+            /** Format: uint64 */
+            rollback_failed: number;
+            /**
+             * Format: uint64
+             * @description The rows with `is_unreached`, whatever their rollback.
+             */
+            unreached: number;
         };
         /**
          * @description The part of a workflow that has failed.
@@ -7523,7 +7544,7 @@ export interface components {
              * @description Number of earlier attempts, including those before a re-run.
              */
             retries?: number;
-            /** @description Set for a failure that the workflow allows. It doesn't decide the row's state. */
+            /** @description Set for a failure that the workflow allows. It doesn't decide the row's state. A rollback never has it. */
             is_allowed?: boolean;
             /** @description Set if it is from an execution that this one continues. */
             is_earlier?: boolean;
@@ -7538,6 +7559,8 @@ export interface components {
             group?: string | null;
             /** @description Set for a step of a cleanup, and for a task to which only failures lead. */
             cleanup?: components["schemas"]["CleanupKind"] | null;
+            /** @description Set for a step of `on_failure` that may change something. */
+            is_rollback?: boolean;
             /** @description Set if the step runs once for all rows, as an approval does, or if it has failed before it got to its rows. */
             once?: components["schemas"]["TableCell"] | null;
             /** @description Number of its cells in all rows, by state. */
@@ -7560,6 +7583,8 @@ export interface components {
              *     re-run has repeated its steps since.
              */
             rollback?: components["schemas"]["CellState"] | null;
+            /** @description Set for a failed host to which no step could connect, if no other step can have changed anything for it. */
+            is_unreached?: boolean;
             /** @description One for each column. Null where the step doesn't apply to this row. */
             cells: (components["schemas"]["TableCell"] | null)[];
         };
@@ -8353,6 +8378,7 @@ export type ExportedPack = components['schemas']['ExportedPack'];
 export type ExportedTest = components['schemas']['ExportedTest'];
 export type ExpressionLanguage = components['schemas']['ExpressionLanguage'];
 export type FailedHost = components['schemas']['FailedHost'];
+export type FailureCounts = components['schemas']['FailureCounts'];
 export type FailureOrigin = components['schemas']['FailureOrigin'];
 export type FailureSummary = components['schemas']['FailureSummary'];
 export type FileChangeKind = components['schemas']['FileChangeKind'];

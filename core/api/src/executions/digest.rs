@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_with::skip_serializing_none;
 
-use super::{CellState, CleanupKind, ExecutionTable, RowState, TableQuery, TableRow};
+use super::{CellState, ExecutionTable, FailureCounts, RowState, TableColumn, TableQuery, TableRow};
 
 /// Number of items in a group that has a line for each, and in one that has only names.
 const MAX_EXPLAINED_ITEMS: usize = 20;
@@ -18,6 +18,10 @@ pub struct ItemDigest {
     pub has_only_hosts: bool,
     /// `true` if the workflow has steps in `on_failure` that run for its items.
     pub has_rollback: bool,
+    /// The steps of `on_failure` that have run for any item. Squall doesn't know what they do.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rollback_steps: Vec<String>,
+    pub failures: FailureCounts,
     /// One for each state that occurs, with failures first.
     pub groups: Vec<ItemGroup>,
     /// The failed steps that run once for all items.
@@ -45,6 +49,11 @@ pub struct DigestItem {
     pub rollback: Option<CellState>,
     /// Absent if it is the same as `cause`.
     pub rollback_cause: Option<String>,
+    /// The steps that have run for it, if its rollback has succeeded.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rollback_steps: Vec<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_unreached: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -69,11 +78,16 @@ impl ItemDigest {
             let cell = column.once.as_ref().filter(|cell| cell.state == CellState::Failed && !cell.is_allowed)?;
             Some(FailedStep { step: column.path.clone(), cause: cell.cause.clone()? })
         });
-        let mut cleanups = table.columns.iter().filter(|column| column.cleanup == Some(CleanupKind::OnFailure));
+        let rollbacks = || table.columns.iter().filter(|column| column.is_rollback);
+        let has_run = |column: &&TableColumn| {
+            column.counts.contains_key(&CellState::Succeeded) || column.counts.contains_key(&CellState::Failed)
+        };
         Self {
             total: table.counts.values().sum(),
             has_only_hosts: table.has_only_hosts,
-            has_rollback: cleanups.any(|column| column.once.is_none()),
+            has_rollback: rollbacks().any(|column| column.once.is_none()),
+            rollback_steps: rollbacks().filter(has_run).map(|column| column.path.clone()).collect(),
+            failures: table.failures,
             groups: table.counts.iter().map(group).collect(),
             failed_steps: failed_steps.take(MAX_FAILED_STEPS).collect(),
             omissions: table.omissions.clone(),
@@ -89,26 +103,45 @@ impl ItemDigest {
         if self.has_only_hosts { "hosts" } else { "items" }
     }
 
-    /// Returns a sentence such as `Of 5 hosts: 2 failed, 3 not started.`, or `None` unless there are several items.
+    /// Returns a text such as `Of 5 hosts: 2 failed, 3 not started.`, or `None` unless there are several items.
     pub fn tally(&self) -> Option<String> {
-        let counts = Vec::from_iter(self.groups.iter().map(|group| format!("{} {}", group.count, group.state.label())));
-        (self.total > 1).then(|| format!("Of {} {}: {}.", self.total, self.noun(), counts.join(", ")))
+        let count = |group: &ItemGroup| {
+            let remark = self.failure_remark().filter(|_| group.state == RowState::Failed);
+            format!("{} {}{}", group.count, group.state.label(), remark.unwrap_or_default())
+        };
+        let counts = Vec::from_iter(self.groups.iter().map(count)).join(", ");
+        let steps = match &self.rollback_steps[..] {
+            [] => String::new(),
+            steps => format!(" The rollback ran these steps of on_failure: {}.", steps.join(", ")),
+        };
+        (self.total > 1).then(|| format!("Of {} {}: {counts}.{steps}", self.total, self.noun()))
+    }
+
+    fn failure_remark(&self) -> Option<String> {
+        let FailureCounts { rolled_back, rollback_failed, unreached } = self.failures;
+        let all =
+            [(rolled_back, "rolled back"), (rollback_failed, "with a failed rollback"), (unreached, "never reached")];
+        let present = all.into_iter().filter(|(count, _)| *count > 0);
+        let parts = Vec::from_iter(present.map(|(count, words)| format!("{count} {words}")));
+        (!parts.is_empty()).then(|| format!(" (of these, {})", parts.join(", ")))
     }
 }
 
 impl DigestItem {
     fn new(table: &ExecutionTable, row: &TableRow) -> Self {
-        let cells = table.columns.iter().zip(&row.cells);
-        let rollbacks = cells.filter(|(column, _)| column.cleanup == Some(CleanupKind::OnFailure));
-        let mut deciding =
-            rollbacks.filter_map(|(_, cell)| cell.as_ref()).filter(|cell| Some(cell.state) == row.rollback);
-        let rollback_cause = deciding.find_map(|cell| cell.cause.clone());
+        let rollbacks = table.columns.iter().zip(&row.cells).filter(|(column, _)| column.is_rollback);
+        let cells = rollbacks.filter_map(|(column, cell)| Some((column, cell.as_ref()?)));
+        let deciding = Vec::from_iter(cells.filter(|(_, cell)| Some(cell.state) == row.rollback));
+        let rollback_cause = deciding.iter().find_map(|(_, cell)| cell.cause.clone());
+        let succeeded = deciding.iter().filter(|(_, cell)| cell.state == CellState::Succeeded);
         Self {
             name: row.name.clone(),
             step: row.step.clone().filter(|_| table.columns.len() > 1),
             cause: row.cause.clone(),
             rollback: row.rollback,
             rollback_cause: rollback_cause.filter(|cause| Some(cause) != row.cause.as_ref()),
+            rollback_steps: succeeded.map(|(column, _)| column.path.clone()).collect(),
+            is_unreached: row.is_unreached,
         }
     }
 }

@@ -34,6 +34,9 @@ pub struct ExecutionTable {
     /// Number of all rows by state, whatever the query. It has only the states that occur.
     #[schemars(with = "BTreeMap<String, u64>")]
     pub counts: BTreeMap<RowState, u64>,
+    /// The outcomes of all failed rows, whatever the query.
+    #[serde(default)]
+    pub failures: FailureCounts,
     /// `true` if there are rows, and all of them are hosts.
     pub has_only_hosts: bool,
     /// The execution of which this one is a re-run.
@@ -42,6 +45,15 @@ pub struct ExecutionTable {
     pub reruns: Vec<RerunLink>,
     /// A sentence for each thing that the table leaves out. Usually empty.
     pub omissions: Vec<String>,
+}
+
+/// Numbers of failed rows. Each row counts at most once.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct FailureCounts {
+    pub rolled_back: u64,
+    pub rollback_failed: u64,
+    /// The rows with `is_unreached`, whatever their rollback.
+    pub unreached: u64,
 }
 
 /// A step, or a task of another kind of workflow.
@@ -56,6 +68,9 @@ pub struct TableColumn {
     pub group: Option<String>,
     /// Set for a step of a cleanup, and for a task to which only failures lead.
     pub cleanup: Option<CleanupKind>,
+    /// Set for a step of `on_failure` that may change something.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_rollback: bool,
     /// Set if the step runs once for all rows, as an approval does, or if it has failed before it got to its rows.
     pub once: Option<TableCell>,
     /// Number of its cells in all rows, by state.
@@ -78,6 +93,9 @@ pub struct TableRow {
     /// The state of the steps of `on_failure` for this row, taken together. Absent if none has started for it, or if a
     /// re-run has repeated its steps since.
     pub rollback: Option<CellState>,
+    /// Set for a failed host to which no step could connect, if no other step can have changed anything for it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unreached: bool,
     /// One for each column. Null where the step doesn't apply to this row.
     pub cells: Vec<Option<TableCell>>,
 }
@@ -120,7 +138,7 @@ pub struct TableCell {
     /// Number of earlier attempts, including those before a re-run.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub retries: u32,
-    /// Set for a failure that the workflow allows. It doesn't decide the row's state.
+    /// Set for a failure that the workflow allows. It doesn't decide the row's state. A rollback never has it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_allowed: bool,
     /// Set if it is from an execution that this one continues.
@@ -151,6 +169,36 @@ pub struct RerunLink {
     pub id: Id,
     pub status: Status,
     pub start_timestamp: Timestamp,
+}
+
+impl FailureCounts {
+    pub fn add(&mut self, row: &TableRow) {
+        match row.rollback {
+            _ if row.state != RowState::Failed => {}
+            _ if row.is_unreached => self.unreached += 1,
+            Some(CellState::Succeeded) => self.rolled_back += 1,
+            Some(CellState::Failed) => self.rollback_failed += 1,
+            _ => {}
+        }
+    }
+}
+
+impl TableRow {
+    /// Returns the words that follow its state, as in `failed, rolled back`.
+    pub fn remark(&self) -> Option<&'static str> {
+        if self.is_unreached {
+            return Some("never reached");
+        }
+        Some(match self.rollback.filter(|_| self.state != RowState::RolledBack)? {
+            CellState::Succeeded => "rolled back",
+            CellState::Failed => "rollback failed",
+            CellState::Unknown => "rollback unknown",
+            CellState::Running => "rolling back",
+            CellState::Waiting => "rollback waiting",
+            CellState::NotStarted => "rollback unfinished",
+            CellState::Skipped => "not rolled back",
+        })
+    }
 }
 
 impl RowState {

@@ -2,6 +2,43 @@
 
 use api::executions::{CellState, DigestItem, ItemDigest, ItemGroup, RowState};
 
+/// Returns the paragraphs about a failed run, which say nothing twice.
+pub(super) fn with_run_cause(cause: &str, digest: &ItemDigest) -> Vec<String> {
+    let causes = unlisted_causes(cause, digest);
+    let lists = paragraphs(&causes.join("\n"), digest);
+    [causes, lists].concat()
+}
+
+/// Returns the run's cause and its notes about cleanups, without those that the lists of several items have anyway.
+fn unlisted_causes(cause: &str, digest: &ItemDigest) -> Vec<String> {
+    if digest.total < 2 {
+        return vec![cause.to_owned()];
+    }
+    let mut main = cause;
+    let mut unlisted = Vec::new();
+    for section in ["finally", "on_failure"] {
+        let Some((before, note)) = main.rsplit_once(&format!(" ({section}: ")) else { continue };
+        let Some(note) = note.strip_suffix(')').filter(|note| !note.contains(") (")) else { continue };
+        main = before;
+        unlisted.extend((!is_listed(note, digest)).then(|| format!("Also failed in {section}: {note}")));
+    }
+    unlisted.extend((!is_listed(main, digest)).then(|| main.to_owned()));
+    unlisted.reverse();
+    unlisted
+}
+
+/// A run's cause may be cut short, begin with its hosts, and end with the number of other failed ones.
+fn is_listed(cause: &str, digest: &ItemDigest) -> bool {
+    let cause = cause.rsplit_once(" (").filter(|(_, end)| end.ends_with(" failed too)")).map_or(cause, |(own, _)| own);
+    digest.groups.iter().flat_map(|group| &group.items).any(|item| {
+        let named = cause.strip_prefix(item.name.as_str()).and_then(|rest| rest.split_once(": "));
+        let named = named.filter(|(others, _)| others.is_empty() || others.starts_with(" and "));
+        let own = named.map_or(cause, |(_, own)| own);
+        let rollback_cause = item.rollback_cause.as_ref().filter(|_| !item.is_unreached);
+        item.cause.iter().chain(rollback_cause).any(|listed| listed.starts_with(own))
+    })
+}
+
 /// Returns the paragraphs that follow the run's cause. The counts come first, because chats cut long texts.
 pub(super) fn paragraphs(cause: &str, digest: &ItemDigest) -> Vec<String> {
     let mut paragraphs = Vec::from_iter(digest.tally());
@@ -27,11 +64,18 @@ fn list(digest: &ItemDigest, group: &ItemGroup) -> String {
         let lines = group.items.iter().map(|item| line(item, digest.has_rollback));
         format!("{heading}:\n{}", Vec::from_iter(lines.chain(more)).join("\n"))
     } else {
-        let names = group.items.iter().map(|item| match &item.cause {
+        let name = |item: &DigestItem| match &item.cause {
             Some(cause) => format!("{} ({cause})", item.name),
             None => item.name.clone(),
+        };
+        let alike = group.items.chunk_by(|one, next| one.rollback_steps == next.rollback_steps).map(|items| {
+            let names = Vec::from_iter(items.iter().map(name)).join(", ");
+            match &items[0].rollback_steps[..] {
+                [] => names,
+                steps => format!("{names} [by {}]", steps.join(", ")),
+            }
         });
-        format!("{heading}: {}", Vec::from_iter(names.chain(more)).join(", "))
+        format!("{heading}: {}", Vec::from_iter(alike.chain(more)).join(", "))
     }
 }
 
@@ -42,7 +86,7 @@ fn heading(digest: &ItemDigest, state: RowState) -> String {
         RowState::Running => "Still running",
         RowState::Waiting => "Still waiting",
         RowState::Incomplete => "Stopped before completing all steps",
-        RowState::RolledBack => "Had no failure, but were rolled back because the run failed",
+        RowState::RolledBack => "Had no failure, but were rolled back",
         RowState::Succeeded if digest.has_rollback => "Completed all steps, and were not rolled back",
         RowState::Succeeded => "Completed all steps",
         RowState::Skipped => "Skipped",
@@ -51,16 +95,19 @@ fn heading(digest: &ItemDigest, state: RowState) -> String {
     .to_owned()
 }
 
-/// Returns a line such as `web2: Exit code 1 [at step check; rolled back]`.
+/// Returns a line such as `web2: Exit code 1 [at step check; rolled back by restore]`.
 fn line(item: &DigestItem, has_rollback: bool) -> String {
+    let rolled_back = format!("rolled back by {}", item.rollback_steps.join(", "));
     let rollback = match item.rollback {
+        _ if item.is_unreached => has_rollback.then_some("never reached, and so unchanged"),
         None | Some(CellState::NotStarted | CellState::Skipped) => has_rollback.then_some("no rollback ran for it"),
-        Some(CellState::Succeeded) => Some("rolled back"),
+        Some(CellState::Succeeded) => Some(rolled_back.as_str()),
         Some(CellState::Failed) => Some("rollback failed"),
         Some(CellState::Unknown) => Some("outcome of the rollback unknown"),
         Some(CellState::Running | CellState::Waiting) => Some("rollback not finished"),
     };
-    let rollback = rollback.map(|rollback| with_cause(rollback, item.rollback_cause.as_deref()));
+    let rollback_cause = item.rollback_cause.as_deref().filter(|_| !item.is_unreached);
+    let rollback = rollback.map(|rollback| with_cause(rollback, rollback_cause));
     let notes = Vec::from_iter(item.step.iter().map(|step| format!("at step {step}")).chain(rollback));
     let line = with_cause(&item.name, item.cause.as_deref());
     if notes.is_empty() { line } else { format!("{line} [{}]", notes.join("; ")) }
@@ -77,13 +124,16 @@ mod tests {
 
     use super::*;
 
-    fn text(cause: &str, columns: &Value, rows: &[Value], counts: &Value) -> String {
+    fn digest(columns: &Value, rows: &[Value], counts: &Value) -> ItemDigest {
         let table = json!({
             "columns": columns, "rows": rows, "total": rows.len(), "counts": counts, "has_only_hosts": true,
             "reruns": [], "omissions": [],
         });
-        let table: ExecutionTable = serde_json::from_value(table).unwrap();
-        paragraphs(cause, &ItemDigest::new(&table)).join("\n\n")
+        ItemDigest::new(&serde_json::from_value::<ExecutionTable>(table).unwrap())
+    }
+
+    fn text(cause: &str, columns: &Value, rows: &[Value], counts: &Value) -> String {
+        paragraphs(cause, &digest(columns, rows, counts)).join("\n\n")
     }
 
     fn failed(name: &str) -> Value {
@@ -106,12 +156,41 @@ mod tests {
     }
 
     #[test]
+    fn cause_loses_only_the_parts_that_the_lists_have() {
+        let digest = digest(&json!([]), &[failed("a"), failed("b")], &json!({"failed": 2}));
+        for listed in ["a: full (on_failure: a: full)", "a and 1 more: full", "b: fu (another host failed too)"] {
+            assert!(unlisted_causes(listed, &digest).is_empty(), "{listed}");
+        }
+        assert_eq!(unlisted_causes("ab: full (on_failure: full)", &digest), ["ab: full"]);
+        assert_eq!(
+            unlisted_causes("a: full (on_failure: no backup) (finally: a: down)", &digest),
+            ["Also failed in on_failure: no backup", "Also failed in finally: a: down"]
+        );
+    }
+
+    #[test]
+    fn rolled_back_hosts_have_the_steps_that_ran_for_them() {
+        let column = |name: &str| json!({"path": name, "name": name, "is_rollback": true, "counts": {"succeeded": 1}});
+        let row = |name: &str, drain: &str| {
+            let cells = json!([{"state": drain}, {"state": "succeeded"}]);
+            json!({"name": name, "is_host": true, "state": "rolled_back", "rollback": "succeeded", "cells": cells})
+        };
+        let rows = [row("a", "succeeded"), row("b", "succeeded"), row("c", "skipped")];
+        let text = text("", &json!([column("drain"), column("restore")]), &rows, &json!({"rolled_back": 3}));
+        assert!(
+            text.contains("3 rolled back. The rollback ran these steps of on_failure: drain, restore.\n"),
+            "{text}"
+        );
+        assert!(text.ends_with("(3): a, b [by drain, restore], c [by restore]"), "{text}");
+    }
+
+    #[test]
     fn single_host_is_listed_only_if_that_adds_to_the_cause() {
         let run = json!({"path": "run", "name": "run", "counts": {}});
         let counts = json!({"failed": 1});
         assert_eq!(text("db: full", &json!([run]), &[failed("db")], &counts), "");
         assert_eq!(text("full", &json!([run]), &[failed("db")], &counts), "Failed hosts (1):\ndb: full");
-        let columns = json!([run, {"path": "undo", "name": "undo", "cleanup": "on_failure", "counts": {}}]);
+        let columns = json!([run, {"path": "undo", "name": "undo", "is_rollback": true, "counts": {}}]);
         assert!(
             text("db: full", &columns, &[failed("db")], &counts).ends_with("[at step run; no rollback ran for it]")
         );

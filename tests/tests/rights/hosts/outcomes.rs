@@ -80,30 +80,40 @@ async fn mail_st2_and_mcp_say_which_hosts_have_the_new_release() -> Result<()> {
     let mail = smtp.wait_for("Failed: ops.roll_out").await;
     println!("Subject: {}\n\n{}", mail.subject, mail.text);
     for expected in [
-        "\nOf 20 hosts: 2 failed, 3 rolled back, 1 succeeded, 14 not started.\n",
-        "\nFailed hosts (2):\napp04: health check returned 500 [at step patch.check; rolled back]\napp05: ",
-        " [at step patch.install; rollback failed]\n",
-        "\nHad no failure, but were rolled back because the run failed (3): app02, app03, app06\n",
+        "\nFailed hosts (2):\napp04: health check returned 500 [at step patch.check; rolled back by roll_back]\napp05: ",
+        " [at step patch.install; never reached, and so unchanged]\n",
+        "\nHad no failure, but were rolled back (3): app02, app03, app06 [by roll_back]\n",
         "\nCompleted all steps, and were not rolled back (1): app01\n",
         &format!("\nNot started, and so untouched (14): {}\n", names(7..=20).join(", ")),
     ] {
         assert_has(&mail.text, expected);
     }
-    assert_has(mail.text.lines().find(|line| line.ends_with("rollback failed]")).context("app05")?, "refused");
+    assert_has(mail.text.lines().find(|line| line.ends_with("unchanged]")).context("app05")?, "refused");
+    let tally = "Of 20 hosts: 2 failed (of these, 1 rolled back, 1 never reached), 3 rolled back, 1 succeeded, 14 not \
+                 started. The rollback ran these steps of on_failure: roll_back.";
+    assert_eq!(mail.text.lines().next(), Some(tally));
 
     let printed = fleet.st2(&format!("execution get {id}"))?;
-    assert_has(&printed, "\napp04  failed       ok       FAILED  ok\n    patch.check: health check returned 500\n");
-    assert_has(&printed, "\napp01  succeeded    ok       ok\n\nTo see 14 more: ");
-    assert_has(fleet.st2(&format!("execution get {id} --all-items"))?, "\napp20  not started  -        -\n");
+    assert_has(
+        &printed,
+        "\napp04  failed, rolled back    ok       FAILED  ok\n    patch.check: health check returned 500\n",
+    );
+    assert_has(&printed, "\napp05  failed, never reached  FAILED   -       FAILED\n");
+    assert_has(&printed, "\napp01  succeeded              ok       ok\n\nTo see 14 more: ");
+    assert_has(fleet.st2(&format!("execution get {id} --all-items"))?, "\napp20  not started            -        -\n");
     for option in ["--json", "--yaml", "--attr status", "--key output", "--raw"] {
         assert!(!fleet.st2(&format!("execution get {id} {option}"))?.contains("Of 20 hosts"), "{option}");
     }
     // Scripts get StackStorm's layout of a remote command.
     assert!(!fleet.st2("run core.remote hosts=group:web cmd=true")?.contains("Of 3 hosts"));
 
-    let groups = call_tool(&fleet, "explain_execution", &id)?["items"]["groups"].take();
-    let app04 =
-        json!({"name": "app04", "step": "patch.check", "cause": "health check returned 500", "rollback": "succeeded"});
+    let explained = call_tool(&fleet, "explain_execution", &id)?;
+    assert_has(&explained["failure"]["hosts_note"], "may be incomplete");
+    let groups = &explained["items"]["groups"];
+    let app04 = json!({
+        "name": "app04", "step": "patch.check", "cause": "health check returned 500", "rollback": "succeeded",
+        "rollback_steps": ["roll_back"],
+    });
     assert_eq!(groups[0]["items"][0], app04);
     assert_eq!(groups[2], json!({"state": "succeeded", "count": 1, "items": [{"name": "app01"}]}));
     assert_eq!(groups[3]["count"], 14);

@@ -98,6 +98,27 @@ async fn rollout_shows_each_host_through_its_rollback_and_its_reruns() -> Result
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn timeout_has_its_limit_and_a_failed_restore_is_not_a_rollback() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let script = r#"test "$(cat ~/name)" != 3 || sleep 600"#;
+    let install = json!({"name": "install", "host": "{{ item }}", "run": script, "timeout": "4s"});
+    let patch = json!({"name": "patch", "for_each": "group:web", "steps": [install]});
+    let mut restore = fleet.breakable_step("restore");
+    restore["allow_failure"] = true.into();
+    let undo = json!({"name": "undo", "for_each": "group:web", "steps": [fleet.breakable_step("drain"), restore]});
+    let ask = json!({"name": "ask", "action": "core.http", "input": {"url": "http://127.0.0.1:1/"}});
+    fleet.steps("roll", json!({"steps": [patch], "on_failure": [undo, ask]}))?;
+    fleet.st2("pack install ./ops")?;
+    fleet.write("restore-2", "")?;
+    let shown = table(&fleet.admin, &fleet.completed("ops.roll", json!({})).await?).await?;
+    assert_eq!(lines(&shown), ["web2 failed ++x_", "web3 failed x++_", "web1 rolled_back +++_"]);
+    assert_eq!(shown["rows"][1]["cause"], "The step timed out after 4s.");
+    assert_eq!(shown["failures"], json!({"rolled_back": 1, "rollback_failed": 1, "unreached": 0}));
+    assert_eq!(json!([shown["columns"][2]["is_rollback"], shown["columns"][3]["is_rollback"]]), json!([true, null]));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn command_on_several_hosts_shows_each_while_it_runs() -> Result<()> {
     let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
     fleet.st2("host set down --address 127.0.0.1 --port 1 --key web")?;
@@ -114,6 +135,7 @@ async fn command_on_several_hosts_shows_each_while_it_runs() -> Result<()> {
     let ended = table(&fleet.admin, &id).await?;
     assert_eq!(lines(&ended), ["web2 failed x", "down failed x", "web1 succeeded +", "web3 succeeded +"]);
     assert_has(&ended["rows"][1]["cause"], "Connection refused");
+    assert_eq!(ended["failures"], json!({"rolled_back": 0, "rollback_failed": 0, "unreached": 1}));
 
     std::fs::remove_file(fleet.path("patch-2"))?;
     let again = fleet.completed_rerun(&id, json!({"failed_only": true})).await?;

@@ -2,7 +2,7 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { ROW_STATES, type RowState, rowCount, type Table } from "../../api/table.ts";
 import { StateIcon } from "./StateIcon.tsx";
-import { nounOf, STATE_WORDS } from "./words.ts";
+import { failuresText, nounOf, STATE_WORDS } from "./words.ts";
 
 /** The number of rows in each state. Each is a link that shows only these rows. */
 export function Summary({ table, selected }: { table: Table; selected: RowState | undefined }): ReactNode {
@@ -24,6 +24,7 @@ export function Summary({ table, selected }: { table: Table; selected: RowState 
   const states = ROW_STATES.filter(
     state => table.counts[state] || state === "succeeded" || state === selected,
   );
+  const failures = failuresText(table);
   return (
     <nav className="item-counts" aria-label="Summary">
       {link(
@@ -32,7 +33,7 @@ export function Summary({ table, selected }: { table: Table; selected: RowState 
           {count(rowCount(table))} {nounOf(table).toLowerCase()}s
         </>,
       )}
-      {states.map(state =>
+      {states.flatMap(state => [
         link(
           state,
           <>
@@ -40,7 +41,8 @@ export function Summary({ table, selected }: { table: Table; selected: RowState 
             {count(table.counts[state] ?? 0)} {STATE_WORDS[state].toLowerCase()}
           </>,
         ),
-      )}
+        state === "failed" && failures && <span key="failures">({failures})</span>,
+      ])}
     </nav>
   );
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { CellState, RowState } from "../../api/table.ts";
-import { outcomeText } from "./words.ts";
+import { failuresText, outcomeText } from "./words.ts";
 
 it.each<[RowState, CellState | undefined, boolean, string]>([
   ["failed", undefined, false, "Failed"],
@@ -16,4 +16,10 @@ it.each<[RowState, CellState | undefined, boolean, string]>([
   ["not_started", undefined, true, "Not started, untouched"],
 ])("describes the state %s with the rollback %s", (state, rollback, hasRollback, text) => {
   expect(outcomeText({ name: "web1", is_host: true, state, rollback, cells: [] }, hasRollback)).toBe(text);
+});
+
+it("counts the outcomes of the failed rows", () => {
+  const failures = { rolled_back: 1, rollback_failed: 2, unreached: 0 };
+  expect(failuresText({ failures })).toBe("of these, 1 rolled back, 2 with a failed rollback");
+  expect(failuresText({ failures: { rolled_back: 0, rollback_failed: 0, unreached: 0 } })).toBeUndefined();
 });

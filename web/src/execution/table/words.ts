@@ -23,10 +23,11 @@ const ROLLBACK_WORDS: Record<CellState, string> = {
 };
 
 /** Returns the state of a row, with that of its rollback. `hasRollback` says that the run has rolled back any row. */
-export function outcomeText({ state, rollback }: TableRow, hasRollback: boolean): string {
+export function outcomeText({ state, rollback, is_unreached }: TableRow, hasRollback: boolean): string {
   const word = STATE_WORDS[state];
   if (state === "not_started") return `${word}, untouched`;
   if (state === "rolled_back") return word;
+  if (is_unreached) return `${word}, never reached`;
   if (rollback) return `${word}, ${ROLLBACK_WORDS[rollback]}`;
   return hasRollback && ["failed", "incomplete", "succeeded"].includes(state)
     ? `${word}, not rolled back`
@@ -35,9 +36,18 @@ export function outcomeText({ state, rollback }: TableRow, hasRollback: boolean)
 
 /** Returns `true` if a step of `on_failure` has run for any row. */
 export function hasRollback({ columns }: Table): boolean {
-  return columns.some(
-    ({ cleanup, counts }) => cleanup === "on_failure" && (counts.succeeded || counts.failed),
-  );
+  return columns.some(({ is_rollback, counts }) => is_rollback && (counts.succeeded || counts.failed));
+}
+
+/** Returns the outcomes of all failed rows, such as "of these, 1 rolled back", if any is known. */
+export function failuresText({ failures }: Pick<Table, "failures">): string | undefined {
+  const all = [
+    [failures?.rolled_back, "rolled back"],
+    [failures?.rollback_failed, "with a failed rollback"],
+    [failures?.unreached, "never reached"],
+  ] as const;
+  const parts = all.flatMap(([count, words]) => (count ? [`${count.toLocaleString("en")} ${words}`] : []));
+  return parts.length > 0 ? `of these, ${parts.join(", ")}` : undefined;
 }
 
 export function nounOf(table: Table): "Host" | "Item" {

@@ -116,7 +116,7 @@ async fn store(
     let Cancellation { user, mode, limited_user } = cancellation;
     let forced_by = limited_user.filter(|_| mode == CancelMode::Forced);
     let message = match mode {
-        CancelMode::Timeout => "Action canceled, because a task or workflow above it timed out.",
+        CancelMode::Timeout => crate::executions::show::fault::TIMEOUT_NOTE,
         CancelMode::Graceful | CancelMode::Forced => "Action canceled by user.",
     };
     let mut accepted = false;

@@ -6,6 +6,13 @@ use serde_json::Value;
 
 use super::error_line;
 
+/// The message of an execution that a timeout of its workflow has canceled.
+pub const TIMEOUT_NOTE: &str = "Action canceled, because a task or workflow above it timed out.";
+/// The error of a command that was killed for a cancellation.
+pub const STOPPED_TEXT: &str = "the execution was stopped";
+/// Start of the error of a host to which a command was never sent.
+pub const CONNECTION_ERROR: &str = "Connection error. ";
+
 const MAX_DEPTH: usize = 10;
 
 /// Message of workflows for tasks whose own result says more.
@@ -78,7 +85,7 @@ fn located_message(error: &Value) -> Option<String> {
 fn connection_error(text: &str) -> Option<String> {
     let quoted = text.split_once("\"error\": ")?.1;
     let error = serde_json::Deserializer::from_str(quoted).into_iter::<String>().next()?.ok()?;
-    error.trim_start_matches("Connection error. ").lines().next().map(str::to_owned)
+    error.trim_start_matches(CONNECTION_ERROR).lines().next().map(str::to_owned)
 }
 
 /// Returns the errors of a workflow, except those of attempts from which a retry has recovered. The first one is its cause.

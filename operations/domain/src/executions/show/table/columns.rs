@@ -17,6 +17,8 @@ pub(super) struct Column {
     /// Its own kind of cleanup, or else that of the step around it.
     pub cleanup: Option<CleanupKind>,
     pub can_change: bool,
+    /// Whether all its executions are requests that only read; `None` if it has none.
+    pub only_reads: Option<bool>,
     /// Set if an action has run for it, and not only workflows whose steps are known.
     pub has_own_work: bool,
     /// The state of the rows that it doesn't name, because it isn't known yet which rows it is for.
@@ -29,6 +31,11 @@ pub(super) struct Column {
 impl Column {
     pub const fn is_shown(&self) -> bool {
         self.children.is_empty() || self.has_own_work
+    }
+
+    /// Returns `true` for a step of `on_failure` that may change something.
+    pub fn can_undo(&self) -> bool {
+        self.cleanup == Some(CleanupKind::OnFailure) && self.can_change && self.only_reads != Some(true)
     }
 }
 

@@ -95,6 +95,7 @@ fn compute(facts: &Facts, page: &Page<'_>) -> ExecutionTable {
     for id in 0..rows.len() {
         let row = judge.row(id);
         *table.counts.entry(row.state).or_default() += 1;
+        table.failures.add(&row);
         for (column, cell) in table.columns.iter_mut().zip(&row.cells) {
             if let Some(cell) = cell {
                 *column.counts.entry(cell.state).or_default() += 1;
@@ -120,6 +121,7 @@ fn show_column(grid: &Grid<'_>, id: columns::ColumnId) -> TableColumn {
         name: column.name.clone(),
         group: column.parent.map(|parent| grid.columns[parent].path.clone()),
         cleanup: column.cleanup,
+        is_rollback: column.can_undo(),
         once: once.map(|mark| mark.cell.clone()),
         counts: BTreeMap::new(),
     }

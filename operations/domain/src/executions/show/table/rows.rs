@@ -1,4 +1,4 @@
-//! The rows of a table. Each host or item has one, however the steps name it.
+//! The rows of a table. A host has one, however the steps name it. Another item has one for each time that it is listed.
 
 use std::collections::{HashMap, HashSet};
 
@@ -14,9 +14,19 @@ pub(super) type RowId = usize;
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 enum RowKey {
     Host(String),
-    Value(Id),
+    /// The key of an item, and the number of equal ones before it.
+    Value(Id, usize),
     /// An item of which only the place is known.
     Place(String),
+}
+
+/// The place of an item among the equal ones of its list.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Occurrence {
+    /// From 0.
+    pub number: usize,
+    pub is_last: bool,
+    pub is_cleanup: bool,
 }
 
 #[derive(Debug)]
@@ -118,13 +128,23 @@ impl<'a> Rows<'a> {
     }
 
     /// Returns the rows of an item. `place` names it if nothing else does.
-    pub fn add_item(&mut self, item: &Item, place: String) -> Vec<RowId> {
+    pub fn add_item(&mut self, item: &Item, place: String, occurrence: Occurrence) -> Vec<RowId> {
         if let Some(hosts) = self.hosts_of(item) {
             let mut seen = HashSet::new();
             return hosts.iter().map(|host| self.add_host(host)).filter(|row| seen.insert(*row)).collect();
         }
-        let key = item.key.map_or_else(|| RowKey::Place(place.clone()), RowKey::Value);
-        vec![self.add(key, item.name.clone().unwrap_or(place), false)]
+        let name = item.name.clone().unwrap_or_else(|| place.clone());
+        let Some(key) = item.key else { return vec![self.add(RowKey::Place(place), name, false)] };
+        // A cleanup that lists an item more often than the main steps do adds no row.
+        let is_surplus = occurrence.is_cleanup && !self.by_key.contains_key(&RowKey::Value(key, occurrence.number));
+        let number = if is_surplus { 0 } else { occurrence.number };
+        let mut rows = vec![self.add(RowKey::Value(key, number), name, false)];
+        if occurrence.is_last && !is_surplus {
+            // A list that has the item less often doesn't say which ones it means.
+            let later = (number + 1..).map_while(|later| self.by_key.get(&RowKey::Value(key, later)).copied());
+            rows.extend(later);
+        }
+        rows
     }
 
     fn add(&mut self, key: RowKey, name: String, is_host: bool) -> RowId {

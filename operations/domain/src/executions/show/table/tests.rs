@@ -1,8 +1,9 @@
 //! Tests of the pure function, on runs that are put together by hand.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use api::executions::{CellState, ExecutionTable, RowState, TableQuery, TableRow};
+use api::executions::{CellState, ExecutionTable, FailureCounts, RowState, TableQuery, TableRow};
 use model::execution::outline::{CleanupKind, InstanceOutline, ItemOutline, Outline, StepBody, StepOutline};
 use model::{Id, Status, Timestamp};
 use proptest::prelude::*;
@@ -10,8 +11,9 @@ use proptest::prelude::*;
 use super::facts::Facts;
 use super::host::Host;
 use super::items::{ItemMask, MaskedOutline};
-use super::work::{Outcome, TaskPlace, Work};
+use super::work::{Outcome, TaskPlace, TimeoutStop, Work};
 use super::{Page, compute};
+use crate::executions::show::fault::TIMEOUT_NOTE;
 
 const GOOD: CellState = CellState::Succeeded;
 const BAD: CellState = CellState::Failed;
@@ -81,6 +83,8 @@ impl Run {
             task,
             is_workflow,
             can_change: true,
+            only_reads: false,
+            stop: None,
             status: Status::Requested,
             outcome: state.into(),
             requested: now,
@@ -225,6 +229,102 @@ fn rollback_that_ends_halfway_is_not_a_rollback() {
     assert_eq!(table.rows[0].rollback, Some(BAD));
     assert_eq!(table.rows[0].step.as_deref(), Some("patch.check"));
     assert_eq!(table.rows[1].step.as_deref(), Some("restore"));
+}
+
+#[test]
+fn rollback_step_that_may_fail_must_still_succeed() {
+    let restore = StepOutline { allows_failure: true, ..script("restore") };
+    for (state, expected) in [
+        (GOOD, "a rolled back +++"),
+        (BAD, "a failed ++x"),
+        (CellState::Unknown, "a unknown ++?"),
+        (CellState::NotStarted, "a unknown ++."),
+    ] {
+        let undo = on_failure(nested("undo", vec![script("drain"), restore.clone()]));
+        let mut run = Run::new(vec![looping(script("install")), undo]);
+        run.begin("install", &["a"]);
+        run.item("install", 0, GOOD);
+        run.begin("undo", &["a"]);
+        let list = run.list("undo", 0, &[("drain", GOOD)]);
+        run.step(list, "restore", state);
+        assert_eq!(lines(&run.table(BAD)), [expected]);
+    }
+}
+
+#[test]
+fn request_that_only_reads_undoes_nothing() {
+    let ticket = StepOutline { body: StepBody::Action("core.http".to_owned()), ..script("ticket") };
+    for (only_reads, expected) in [(true, "a succeeded +_"), (false, "a unknown +_")] {
+        let mut run = Run::new(vec![looping(script("install")), on_failure(ticket.clone())]);
+        run.begin("install", &["a"]);
+        run.item("install", 0, GOOD);
+        run.step(run.root, "ticket", GOOD).only_reads = only_reads;
+        assert_eq!(lines(&run.table(BAD)), [expected]);
+    }
+}
+
+#[test]
+fn repeated_item_has_a_row_for_each_time() {
+    let undone = |items: &[&str]| {
+        let mut run = Run::new(vec![looping(local("migrate")), on_failure(looping(local("undo")))]);
+        run.begin("migrate", &["a", "b", "a"]);
+        for (index, state) in [GOOD, GOOD, BAD].into_iter().enumerate() {
+            run.item("migrate", index, state);
+        }
+        run.begin("undo", items);
+        (0..items.len()).for_each(|index| _ = run.item("undo", index, GOOD));
+        for instance in run.outline.steps.iter_mut().flat_map(|step| &mut step.instances) {
+            instance.items.iter_mut().for_each(|item| item.hosts = None);
+        }
+        lines(&run.table(BAD))
+    };
+    for items in [&["a"][..], &["a", "a"], &["a", "a", "a"]] {
+        assert_eq!(undone(items), ["a (2) failed x+", "a rolled back ++", "b succeeded +_"], "{items:?}");
+    }
+}
+
+#[test]
+fn host_is_unreached_only_if_nothing_has_run_for_it() {
+    let patch = nested("patch", vec![script("install"), script("check")]);
+    let mut run = Run::new(vec![patch, on_failure(looping(script("undo")))]);
+    let refuse = |work: &mut Work, host: &str| {
+        on_hosts(work, &[(host, BAD)]);
+        work.hosts[0].1.is_unreached = true;
+    };
+    let hosts = ["down", "lost", "sick", "balanced"];
+    run.begin("patch", &hosts);
+    let lists = [0, 1, 2, 3].map(|index| run.item("patch", index, BAD).id);
+    refuse(run.step(lists[0], "install", BAD), "down");
+    run.step(lists[1], "install", GOOD);
+    refuse(run.step(lists[1], "check", BAD), "lost");
+    run.step(lists[2], "install", BAD);
+    refuse(run.step(lists[3], "install", BAD), "balancer");
+    run.begin("undo", &hosts);
+    refuse(run.item("undo", 0, BAD), "down");
+    refuse(run.item("undo", 1, BAD), "lost");
+    run.item("undo", 2, GOOD);
+    let table = run.table(BAD);
+    assert_eq!(Vec::from_iter(table.rows.iter().map(|row| row.is_unreached)), [true, false, false, false]);
+    let counts = page(&run.facts(BAD), &TableQuery { limit: Some(0), ..TableQuery::default() }).failures;
+    assert_eq!(counts, FailureCounts { rolled_back: 1, rollback_failed: 1, unreached: 1 });
+}
+
+#[test]
+fn timeout_is_that_of_the_step_only_if_its_limit_has_passed() {
+    let cause = |limit: Option<u64>, has_error: bool| {
+        let mut run = Run::new(vec![looping(script("install"))]);
+        run.begin("install", &["a"]);
+        let work = run.item("install", 0, BAD);
+        work.outcome.cause = Some(TIMEOUT_NOTE.to_owned());
+        work.stop = Some(TimeoutStop { limit: limit.map(Duration::from_secs) });
+        work.ended = Some(work.requested.saturating_add(Duration::from_secs(12)));
+        let error = ("install".to_owned(), "The task didn't complete within its timeout.".to_owned());
+        run.work(run.root).step_errors.extend(has_error.then_some(error));
+        run.table(BAD).rows.remove(0).cause.unwrap()
+    };
+    assert_eq!(cause(Some(12), false), "The step timed out after 12s.");
+    assert_eq!(cause(None, true), "Step install timed out, and was stopped after 12s.");
+    assert_eq!(cause(Some(3_600), false), TIMEOUT_NOTE);
 }
 
 #[test]

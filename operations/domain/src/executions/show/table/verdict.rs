@@ -49,7 +49,7 @@ impl<'a> Judge<'a> {
 
     fn is_rollback(&self, column: ColumnId) -> bool {
         let column = &self.columns[column];
-        column.cleanup == Some(CleanupKind::OnFailure) && column.can_change && column.is_shown()
+        column.can_undo() && column.is_shown()
     }
 
     /// A rollback for some rows says which ones it undoes. Where a run has none, nothing says that.
@@ -89,8 +89,25 @@ impl<'a> Judge<'a> {
             step: step.map(|column| self.columns[column].path.clone()),
             cause,
             rollback,
+            is_unreached: state == RowState::Failed && self.is_unreached(row),
             cells: self.shown_columns().map(|column| marks[column].take().map(|mark| mark.cell)).collect(),
         }
+    }
+
+    /// Returns `true` only if it is certain that no step has changed anything for a host, because none could connect.
+    fn is_unreached(&self, row: RowId) -> bool {
+        let own = self.order.iter().filter_map(|&column| Some((column, self.grid.marks.get(&(column, Some(row)))?)));
+        let own = Vec::from_iter(own);
+        let has_no_effect = |(column, mark): &(ColumnId, &Mark)| {
+            let is_idle = match mark.cell.state {
+                CellState::Failed => mark.is_unreached,
+                CellState::NotStarted | CellState::Skipped => !mark.is_touched,
+                _ => false,
+            };
+            !self.columns[*column].can_change || (is_idle && mark.cell.retries == 0)
+        };
+        let is_complete = !self.grid.lacks_steps && self.grid.facts.omissions.is_empty();
+        is_complete && own.iter().any(|(_, mark)| mark.is_unreached) && own.iter().all(has_no_effect)
     }
 
     /// Returns the row's own marks, and those that follow from the steps around them.
@@ -224,7 +241,8 @@ impl<'a> Judge<'a> {
                 let cause = "The rollback has ended before this step.".to_owned();
                 return Verdict(RowState::Unknown, rest_of_rollback, Some(cause));
             }
-            Some(_) => return Verdict(RowState::RolledBack, None, None),
+            Some(CellState::Succeeded) => return Verdict(RowState::RolledBack, None, None),
+            Some(_) => return Verdict(RowState::Unknown, None, Some("The rollback hasn't succeeded.".to_owned())),
             None => {}
         }
         let is_active = !self.status.is_completed();

@@ -1,14 +1,16 @@
 //! The part of one execution that a table needs, with its secrets masked.
 
 use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
 
 use api::executions::{CellState, TableCell};
+use model::execution::CancelMode;
 use model::execution::outline::CleanupKind;
 use model::execution::remote_work::{HOST_FLAG, HostProgress, PLAYBOOK_ACTION};
 use model::host::selection::HostSelection;
 use model::host::selector::list_in;
 use model::runner::{Capabilities, Effect, Place};
-use model::{Execution, Id, Json, JsonMap, Status, Timestamp};
+use model::{ConfigDuration, Execution, Id, Json, JsonMap, Object, Status, Timestamp};
 use serde_json::{Value, json};
 
 use super::host::Host;
@@ -24,6 +26,8 @@ pub(super) const MAX_RESULT_BYTES: u64 = 32 << 20;
 const HOSTS: &str = "hosts";
 /// Exit code of a host whose command has given none.
 const NO_EXIT_CODE: i64 = 255;
+/// A larger result of one host has output, so that host was reached.
+const MAX_UNREACHED_BYTES: u64 = 64 << 10;
 
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Work {
@@ -32,6 +36,9 @@ pub(super) struct Work {
     pub task: Option<TaskPlace>,
     pub is_workflow: bool,
     pub can_change: bool,
+    /// Set for a GET or HEAD request.
+    pub only_reads: bool,
+    pub stop: Option<TimeoutStop>,
     pub status: Status,
     pub outcome: Outcome,
     pub requested: Timestamp,
@@ -50,6 +57,13 @@ pub(super) struct Work {
     pub step_errors: Vec<(String, String)>,
 }
 
+/// A cancellation by the timeout of its step, or of a step or workflow around it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct TimeoutStop {
+    /// Known only for a step's script.
+    pub limit: Option<Duration>,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct TaskPlace {
     pub parent: Id,
@@ -64,17 +78,19 @@ pub(super) struct TaskPlace {
 pub(super) struct Outcome {
     pub state: CellState,
     pub cause: Option<String>,
+    /// Set if the command was never sent, because the connection to its host has failed.
+    pub is_unreached: bool,
 }
 
 impl From<CellState> for Outcome {
     fn from(state: CellState) -> Self {
-        Self { state, cause: None }
+        Self { state, cause: None, is_unreached: false }
     }
 }
 
 impl Outcome {
     pub fn with_cause(state: CellState, cause: impl Into<String>) -> Self {
-        Self { state, cause: Some(cause.into()) }
+        Self { cause: Some(cause.into()), ..Self::from(state) }
     }
 
     pub const fn is_failure(&self) -> bool {
@@ -92,6 +108,14 @@ impl Work {
         if outcome.is_failure() {
             outcome.cause = Some(summary::read(services, execution).await?.whole_cause());
         }
+        let limit = script_limit(execution, &mask);
+        if outcome.state == CellState::Failed {
+            if let Some(limit) = limit.filter(|_| execution.status == Status::Timeout) {
+                outcome.cause = Some(format!("{}.", timed_out(limit)));
+            }
+            outcome.is_unreached = capabilities.place == Place::Ssh && has_reached_none(services, execution).await?;
+        }
+        let is_stopped = execution.status == Status::Canceled && execution.cancel_mode == CancelMode::Timeout;
         let mut hosts = Vec::from_iter(listed_hosts(execution, &mask).into_iter().map(|host| (host, outcome.clone())));
         let is_playbook = execution.action == PLAYBOOK_ACTION;
         if is_playbook || (capabilities.place == Place::Ssh && (hosts.len() > 1 || execution.completes().is_some())) {
@@ -111,6 +135,8 @@ impl Work {
             task: place_of(execution),
             is_workflow: execution.action_is_workflow,
             can_change: can_change(capabilities.effect),
+            only_reads: execution.action == "core.http" && is_reading_request(&mask.parameters_by_name()),
+            stop: is_stopped.then_some(TimeoutStop { limit }),
             status: execution.status,
             requested: execution.start_timestamp,
             started,
@@ -156,6 +182,41 @@ impl Work {
 
 pub(super) const fn can_change(effect: Effect) -> bool {
     matches!(effect, Effect::Changes | Effect::Delegates)
+}
+
+/// Returns `true` for the parameters of a GET or HEAD request. A body or a file makes POST the default.
+fn is_reading_request(parameters: &Object) -> bool {
+    let given = |name: &str| parameters.get(name).filter(|value| !value.is_null());
+    match given("method") {
+        Some(method) => matches!(method.as_str(), Some("GET" | "HEAD")),
+        None => given("url").is_some() && given("body").is_none() && given("file_content").is_none(),
+    }
+}
+
+/// Returns the time limit of a step's script, which the action that was made for the step has as a default.
+fn script_limit(execution: &Execution, mask: &ExecutionMask<'_>) -> Option<Duration> {
+    let is_script = !execution.action_is_workflow && execution.registered_action() != execution.action;
+    mask.action.body["parameters"]["timeout"]["default"].as_u64().filter(|_| is_script).map(Duration::from_secs)
+}
+
+/// Returns a cause without its period.
+pub(super) fn timed_out(limit: Duration) -> String {
+    format!("The step timed out after {}", ConfigDuration(limit))
+}
+
+async fn has_reached_none(services: &Services, execution: &Execution) -> Result<bool> {
+    if execution.result_size > MAX_UNREACHED_BYTES {
+        return Ok(false);
+    }
+    let parts = host_results::parts(view::shown_result(services, execution, false).await?, false);
+    Ok(!parts.is_empty() && parts.values().all(|part| is_unreached(execution, part)))
+}
+
+/// An earlier attempt of the execution may have sent the command, and so may the earlier tasks of a playbook.
+fn is_unreached(execution: &Execution, part: &Json) -> bool {
+    let error = part.get("error").map(Json::into_value).unwrap_or_default();
+    let has_no_connection = error.as_str().is_some_and(|text| text.starts_with(fault::CONNECTION_ERROR));
+    has_no_connection && execution.attempt <= 1 && execution.action != PLAYBOOK_ACTION
 }
 
 fn state_of(execution: &Execution, has_started: bool) -> CellState {
@@ -262,8 +323,9 @@ async fn each_host(
     listed.iter_mut().for_each(|(_, outcome)| outcome.clone_from(&missing));
     let unconfirmed = view::shown_hosts(services, execution).await?;
     let outcome = |(key, part): (String, Json)| {
+        let is_unreached = is_unreached(execution, &part);
         let outcome = of_part(part, execution.status, unconfirmed.contains(&key));
-        (key, outcome)
+        (key, Outcome { is_unreached, ..outcome })
     };
     let (kept, own): (JsonMap, JsonMap) = parts.into_iter().partition(|(_, part)| host_results::is_kept(part));
     let kept = BTreeSet::from_iter(kept.keys());
@@ -314,9 +376,13 @@ fn assign(hosts: &mut [(Host, Outcome)], outcomes: Vec<(String, Outcome)>) -> Ve
             found = find(&|host| !key.contains(':') || host.label() == host.name);
         }
         for &at in &found {
-            if assigned.insert(at) || outcome.state < hosts[at].1.state {
-                hosts[at].1.clone_from(&outcome);
+            let is_first = assigned.insert(at);
+            let known = &mut hosts[at].1;
+            let is_unreached = outcome.is_unreached && (is_first || known.is_unreached);
+            if is_first || outcome.state < known.state {
+                known.clone_from(&outcome);
             }
+            known.is_unreached = is_unreached;
         }
         others.extend(found.is_empty().then_some((named, outcome)));
     }
@@ -343,6 +409,22 @@ async fn step_errors(services: &Services, execution: &Execution) -> Result<Vec<(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_get_and_head_requests_read() {
+        for (mut parameters, expected) in [
+            (json!({}), true),
+            (json!({"method": "HEAD", "body": null}), true),
+            (json!({"method": "GET", "body": "a"}), true),
+            (json!({"body": {}}), false),
+            (json!({"file_content": "a"}), false),
+            (json!({"method": "DELETE"}), false),
+            (json!({"method": "********"}), false),
+        ] {
+            parameters["url"] = "http://lb/".into();
+            assert_eq!(is_reading_request(parameters.as_object().unwrap()), expected, "{parameters}");
+        }
+    }
 
     #[test]
     fn keys_of_a_result_find_their_hosts() {

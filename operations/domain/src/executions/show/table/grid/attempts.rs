@@ -54,10 +54,12 @@ impl<'a> Grid<'a> {
                     CellState::Waiting if is_kept => false,
                     state => !is_beside || state < known.cell.state,
                 };
+                let is_unreached = known.is_unreached && outcome.is_unreached;
                 if replaces {
                     *known = self.mark(work, outcome, known.cell.retries + u32::from(known.is_touched && !is_beside));
                     *by = work;
                 }
+                known.is_unreached = is_unreached;
             }
         }
         found.into_iter().map(|(host, mark, _)| (host, mark)).collect()

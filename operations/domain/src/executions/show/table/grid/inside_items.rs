@@ -79,6 +79,7 @@ impl<'a> Grid<'a> {
             // The earlier attempts of a batch have the hosts that a re-run has left out.
             let hosts = self.by_host(if scope.rows.len() > 1 { attempts } else { std::slice::from_ref(&latest) });
             if hosts.is_empty() {
+                mark.is_unreached = false;
                 self.put_all(step.column, scope.rows, &mark);
             }
             for (host, mut own) in hosts {
@@ -90,6 +91,7 @@ impl<'a> Grid<'a> {
                 match self.rows.find_host(host).filter(|row| scope.rows.contains(row)) {
                     Some(row) => self.put(step.column, Some(row), &own),
                     None => {
+                        own.is_unreached = false;
                         own.cell.cause = own.cell.cause.map(|cause| format!("{}: {cause}", host.label()));
                         self.put_all(step.column, scope.rows, &own);
                     }

@@ -7,7 +7,7 @@ use model::Id;
 use model::execution::outline::InstanceOutline;
 
 use super::super::items::Item;
-use super::super::rows::RowId;
+use super::super::rows::{Occurrence, RowId};
 use super::super::work::Work;
 use super::steps::Step;
 use super::{Grid, Mark, Scope};
@@ -16,6 +16,7 @@ use super::{Grid, Mark, Scope};
 struct Slot<'a> {
     /// Its place in the list.
     index: usize,
+    key: SlotKey,
     item: Item,
     attempts: Vec<&'a Work>,
     /// Its mark if it has no execution.
@@ -38,7 +39,7 @@ struct Slots<'a> {
 impl<'a> Slots<'a> {
     fn add(&mut self, index: usize, (key, item): &(SlotKey, Item), absence: Mark) -> &mut Slot<'a> {
         let at = *self.by_key.entry(*key).or_insert_with(|| {
-            self.all.push(Slot { index, item: item.clone(), attempts: Vec::new(), absence });
+            self.all.push(Slot { index, key: *key, item: item.clone(), attempts: Vec::new(), absence });
             self.all.len() - 1
         });
         &mut self.all[at]
@@ -66,11 +67,19 @@ impl<'a> Grid<'a> {
         }
         let mut has_failed = false;
         let mut has_finished = true;
+        let is_cleanup = self.columns[column].cleanup.is_some();
         for slot in slots.all {
             if self.is_too_large() {
                 break;
             }
-            let rows = self.rows_of(step, &slot);
+            let occurrence = match slot.key {
+                SlotKey::Value(key, number) => {
+                    let is_last = !slots.by_key.contains_key(&SlotKey::Value(key, number + 1));
+                    Occurrence { number, is_last, is_cleanup }
+                }
+                SlotKey::Index(_) => Occurrence { number: 0, is_last: true, is_cleanup },
+            };
+            let rows = self.rows_of(step, &slot, occurrence);
             has_finished &= slot.attempts.last().is_some_and(|work| work.outcome.state == CellState::Succeeded);
             if slot.attempts.is_empty() {
                 has_failed |= slot.absence.cell.state == CellState::Failed;
@@ -143,17 +152,20 @@ impl<'a> Grid<'a> {
     }
 
     /// An execution names an item that the outline doesn't.
-    fn rows_of(&mut self, step: &Step<'a>, slot: &Slot<'a>) -> Vec<RowId> {
+    fn rows_of(&mut self, step: &Step<'a>, slot: &Slot<'a>, occurrence: Occurrence) -> Vec<RowId> {
         let place = format!("{}[{}]", self.columns[step.column].path, slot.index);
         let latest = slot.attempts.last();
         let own = latest.and_then(|work| work.item.as_ref());
         let hosts = Vec::from_iter(latest.into_iter().flat_map(|work| &work.hosts).map(|(host, _)| host.label()));
         match (slot.item.key, own) {
-            (None, Some(own)) => self.rows.add_item(own, place),
-            (None, None) => self.rows.add_item(&Item { hosts: Some(hosts.join(",")), ..Item::default() }, place),
+            (None, Some(own)) => self.rows.add_item(own, place, occurrence),
+            (None, None) => {
+                self.rows.add_item(&Item { hosts: Some(hosts.join(",")), ..Item::default() }, place, occurrence)
+            }
             (Some(_), _) => {
                 let host = hosts.first().filter(|_| hosts.len() == 1).cloned();
-                self.rows.add_item(&slot.item, own.and_then(|own| own.name.clone()).or(host).unwrap_or(place))
+                let name = own.and_then(|own| own.name.clone()).or(host).unwrap_or(place);
+                self.rows.add_item(&slot.item, name, occurrence)
             }
         }
     }

@@ -8,12 +8,13 @@ mod inside_items;
 mod loops;
 mod outside_loops;
 mod steps;
+mod timeouts;
 
 use std::collections::HashMap;
 
 use api::executions::{CellState, TableCell};
 use model::execution::outline::Outline;
-use model::{Status, Timestamp};
+use model::{Id, Status, Timestamp};
 
 use self::outside_loops::SingleHost;
 use super::columns::{ColumnId, Columns};
@@ -32,11 +33,13 @@ pub(super) struct Mark {
     pub at: Option<Timestamp>,
     /// Set if this attempt or an earlier one has started.
     pub is_touched: bool,
+    /// Set if this attempt couldn't connect to the row's host.
+    pub is_unreached: bool,
 }
 
 impl From<CellState> for Mark {
     fn from(state: CellState) -> Self {
-        Self { cell: TableCell::new(state), at: None, is_touched: false }
+        Self { cell: TableCell::new(state), at: None, is_touched: false, is_unreached: false }
     }
 }
 
@@ -63,6 +66,8 @@ pub(super) struct Grid<'a> {
     /// Set if an unfinished workflow may have steps that aren't known.
     pub lacks_steps: bool,
     single_hosts: Vec<SingleHost>,
+    /// The causes of the executions that a known timeout has stopped.
+    timeouts: HashMap<Id, String>,
 }
 
 /// The surroundings of a workflow's steps.
@@ -86,6 +91,7 @@ impl<'a> Grid<'a> {
             marks: HashMap::new(),
             lacks_steps: false,
             single_hosts: Vec::new(),
+            timeouts: HashMap::new(),
         };
         let runs = Vec::from_iter(facts.runs.iter().map(|run| &**run));
         let Some(own) = runs.last() else { return grid };
@@ -104,6 +110,10 @@ impl<'a> Grid<'a> {
         grid.place_single_hosts();
         grid.place_skipped_hosts(own);
         grid.rows.make_names_unique();
+        // The workflow may continue after a failed step of a rollback, but the row isn't rolled back.
+        for ((column, _), mark) in &mut grid.marks {
+            mark.cell.is_allowed &= !grid.columns[*column].can_undo();
+        }
         grid
     }
 
@@ -161,12 +171,18 @@ impl<'a> Grid<'a> {
     fn mark(&self, work: &Work, outcome: &Outcome, retries: u32) -> Mark {
         let is_earlier = self.facts.runs.last().is_some_and(|own| work.requested < own.requested);
         let mut cell = TableCell { retries, is_earlier, ..work.cell(outcome) };
+        cell.cause = cell.cause.map(|cause| self.with_timeout(work, cause));
         if self.facts.hidden.contains(&work.id) {
             cell.cause = None;
             cell.execution = None;
         }
         let has_started = work.started.is_some() && !matches!(cell.state, CellState::NotStarted | CellState::Waiting);
-        Mark { cell, at: Some(work.requested), is_touched: has_started || retries > 0 }
+        Mark {
+            cell,
+            at: Some(work.requested),
+            is_touched: has_started || retries > 0,
+            is_unreached: outcome.is_unreached,
+        }
     }
 
     /// Of two marks for one cell, keeps the one that says more against a success.
@@ -177,6 +193,7 @@ impl<'a> Grid<'a> {
         }
         known.at = known.at.into_iter().chain(mark.at).min();
         known.is_touched |= mark.is_touched;
+        known.is_unreached &= mark.is_unreached;
     }
 
     fn put_all(&mut self, column: ColumnId, rows: &[RowId], mark: &Mark) {

@@ -91,6 +91,7 @@ impl<'a> Grid<'a> {
                 steps.push(Step::new(column, None, workflow));
                 steps.len() - 1
             });
+            *self.columns[steps[at].column].only_reads.get_or_insert(true) &= task.only_reads;
             steps[at].attempts.push(task);
         }
         for task in scope.discarded.iter().flat_map(|run| self.tasks(run)).filter(|task| task.started.is_some()) {
@@ -105,6 +106,9 @@ impl<'a> Grid<'a> {
                 error.cell.execution = Some(run.id);
                 steps[*at].error.get_or_insert(error);
             }
+        }
+        for step in &steps {
+            self.explain_timeouts(step);
         }
         explain_absences(&mut steps, outline.is_some_and(|outline| outline.is_sequence), runs);
         steps
