@@ -103,11 +103,28 @@ pub fn combine(messages: &[&Notification], link: String) -> Notification {
             paragraphs.push(format!("{label}: {}", jobs.join(", ")));
         }
     }
-    let problems = messages.iter().filter(|message| message.kind != NotificationKind::Recovered);
+    // A recovery has items only if some of them haven't succeeded.
+    let is_problem = |message: &Notification| message.kind != NotificationKind::Recovered || message.items.is_some();
+    let problems = messages.iter().filter(|message| is_problem(message));
     paragraphs.extend(BTreeSet::from_iter(problems.map(|message| excerpt(message))));
     Notification {
         link: Some(link),
         incident: Some(SUMMARY.to_owned()),
         ..Notification::new(worst.unwrap_or(NotificationKind::Failed), counts.join("; "), paragraphs.join("\n\n"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn summary_keeps_the_text_of_a_recovery_with_items_that_have_not_succeeded() {
+        let whole = Notification::new(NotificationKind::Recovered, "Recovered: ops.a", "ops.a has succeeded.");
+        let mut partial =
+            Notification::new(NotificationKind::Recovered, "Recovered: ops.b", "Of 3 hosts: 3 rolled back.");
+        partial.items = Some(Box::new(serde_json::json!({"total": 3})));
+        let summary = combine(&[&whole, &partial], String::new());
+        assert_eq!(summary.text, "Recovered: ops.a, ops.b\n\nRecovered: ops.b\nOf 3 hosts: 3 rolled back.");
     }
 }

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use e2e::repo::write;
+use e2e::repo::{manifest, write};
 use e2e::smtp::SmtpServer;
 use e2e::{Node, NodeOptions, binary, eventually};
 use serde_json::{Value, json};
@@ -256,5 +256,44 @@ async fn a_failed_cleanup_is_reported_although_no_reminder_is_due() -> Result<()
     let mail = smtp.wait_for("Still failing").await;
     assert!(mail.text.contains("on_failure: Exit code 7"), "{}", mail.text);
     assert_eq!(subjects(&bed, &smtp, "ops.mail").await?, ["Failed: ops.roll", "Still failing: ops.roll"]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn recovery_states_the_items_that_have_not_succeeded() -> Result<()> {
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
+    let bed = Bed::start(NodeOptions::default()).await?;
+    write(&bed.node.data_dir, "packs/ops/pack.yaml", &manifest("ops", "1.0.0", "edition: 2\n"))?;
+    let action = |name: &str| {
+        let parameters =
+            json!({"bad": {"type": "string", "default": ""}, "tolerated": {"type": "integer", "default": 0}});
+        let check = json!({
+            "name": "check", "for_each": ["east", "west"], "batch": "100%", "max_failures": "{{ tolerated }}",
+            "env": {"ZONE": "{{ item }}", "BAD": "{{ bad }}"},
+            "run": r#"test "$ZONE" != "$BAD" || { echo 'no capacity' >&2; exit 1; }"#,
+        });
+        json!({"name": name, "parameters": parameters, "steps": [check]})
+    };
+    let files = json!({
+        "routes/all.yaml": route(&smtp, "all"), "actions/partly.yaml": action("partly"), "actions/whole.yaml": action("whole"),
+    });
+    set_files(&bed, files).await?;
+    let recover = async |action: &str, parameters: Value| -> Result<String> {
+        bed.api.run(action, json!({"bad": "west"})).await?;
+        smtp.wait_for(&format!("Failed: {action}")).await;
+        bed.run(action, parameters).await?;
+        Ok(smtp.wait_for(&format!("Recovered: {action}")).await.text)
+    };
+
+    let text = recover("ops.partly", json!({"bad": "west", "tolerated": 1})).await?;
+    for expected in [
+        "ops.partly has succeeded. Not all of its items have succeeded.\n",
+        "\nOf 2 items: 1 failed, 1 succeeded.\n",
+        "\nwest: no capacity",
+    ] {
+        assert!(text.contains(expected), "{text}");
+    }
+    let text = recover("ops.whole", json!({})).await?;
+    assert!(text.contains("ops.whole has succeeded.\n") && !text.contains("items"), "{text}");
     Ok(())
 }

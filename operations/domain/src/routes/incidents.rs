@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use api::executions::ItemDigest;
 use futures::future::BoxFuture;
 use model::outbox::Notification;
 use model::route::RouteEvent;
@@ -10,7 +11,7 @@ use model::{Execution, Id, OutboxMessage, Rule, Status, Timestamp, TriggerInstan
 use store::{Batch, Condition, Order, Query, StoreExt};
 
 use super::audience::{Job, jobs_of_run};
-use super::messages::{self, ProblemReport};
+use super::messages::{self, ProblemReport, SuccessReport};
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::{Result, Services, outbox};
 
@@ -20,7 +21,15 @@ const MAX_SEARCHED_RUNS: u64 = 1_000;
 const MAX_OPEN_KEYS: u64 = 1_000;
 const MAX_RECOVERIES_AT_ONCE: u64 = 500;
 
-pub(crate) async fn on_problem(services: &Services, jobs: &[Job], report: &ProblemReport) -> Result<()> {
+/// Reads the state of a run's items, which a higher layer computes. `None` means that it couldn't be read.
+pub(crate) type ReadItems = for<'a> fn(&'a Services, &'a Execution) -> BoxFuture<'a, Option<ItemDigest>>;
+
+pub(crate) async fn on_problem(
+    services: &Services,
+    jobs: &[Job],
+    report: &ProblemReport,
+    read_items: ReadItems,
+) -> Result<()> {
     let event = match report.problem {
         Problem::Failed => RouteEvent::Failed,
         Problem::Late => RouteEvent::Late,
@@ -46,27 +55,31 @@ pub(crate) async fn on_problem(services: &Services, jobs: &[Job], report: &Probl
             let message = messages::overtaken_problem(job, report);
             outbox::add(services, &OutboxMessage::for_route(id, &job.route, message, services.now())).await?;
         }
-        catch_up(services, job, report).await?;
+        catch_up(services, job, report, read_items).await?;
     }
     Ok(())
 }
 
 /// Ends the incidents of an execution's job if it has succeeded.
-pub(crate) fn on_completed<'a>(services: &'a Services, run: &'a Execution) -> BoxFuture<'a, Result<()>> {
+pub(crate) fn on_completed<'a>(
+    services: &'a Services,
+    run: &'a Execution,
+    read_items: ReadItems,
+) -> BoxFuture<'a, Result<()>> {
     Box::pin(async move {
         super::approvals::on_end(services, run).await?;
         if run.status != Status::Succeeded {
             return Ok(());
         }
         for job in jobs_of_run(services, run).await? {
-            on_success(services, &job, run).await?;
+            on_success(services, &job, run, read_items).await?;
             let whole = job.without_key();
             if job.key.is_some() && is_open(services, &whole).await? && open_keys(services, &job).await? == 0 {
-                on_success(services, &whole, run).await?;
+                on_success(services, &whole, run, read_items).await?;
             }
             if job.rule.is_some() && job.key.is_none() {
                 // The action may also have failed when somebody ran it by hand. A key's success may be on another host.
-                on_success(services, &Job { rule: None, ..job }, run).await?;
+                on_success(services, &Job { rule: None, ..job }, run, read_items).await?;
             }
         }
         Ok(())
@@ -84,21 +97,23 @@ async fn open_keys(services: &Services, job: &Job) -> Result<u64> {
         .await?)
 }
 
-async fn on_success(services: &Services, job: &Job, run: &Execution) -> Result<()> {
+async fn on_success(services: &Services, job: &Job, run: &Execution, read_items: ReadItems) -> Result<()> {
     let Some(at) = run.end_timestamp else { return Ok(()) };
     if !is_open(services, job).await? {
         return Ok(());
     }
     let is_slow = deadline(services, job, run).await?.is_some_and(|deadline| at > deadline);
-    let (is_reported, link) = (job.route.reports(RouteEvent::Recovered), services.settings.execution_url(run.id));
+    let is_reported = job.route.reports(RouteEvent::Recovered);
+    let items = if is_reported { read_items(services, run).await } else { None };
+    let report = SuccessReport { at, items, link: services.settings.execution_url(run.id) };
     let decide = |incident: &mut Incident| {
         if is_slow {
             let is_news = is_reported
                 && incident.problem.is_some()
                 && !std::mem::replace(&mut incident.is_late_success_reported, true);
-            return is_news.then(|| messages::late_success(job, incident, link.clone()));
+            return is_news.then(|| messages::late_success(job, incident, &report));
         }
-        let recovery = is_reported.then(|| messages::recovery(job, incident, at, link.clone()));
+        let recovery = is_reported.then(|| messages::recovery(job, incident, &report));
         if incident.on_success(at) {
             return recovery;
         }
@@ -139,7 +154,7 @@ async fn deadline(services: &Services, job: &Job, run: &Execution) -> Result<Opt
 }
 
 /// Applies a success that found no incident, because the event of the problem was still on its way.
-async fn catch_up(services: &Services, job: &Job, report: &ProblemReport) -> Result<()> {
+async fn catch_up(services: &Services, job: &Job, report: &ProblemReport, read_items: ReadItems) -> Result<()> {
     let query = match job.rule.as_deref().and_then(|rule| rule.split_once('.')) {
         Some((_, name)) => Query::eq("rule", name),
         None => Query::eq("action", job.action.as_str()),
@@ -152,7 +167,7 @@ async fn catch_up(services: &Services, job: &Job, report: &ProblemReport) -> Res
         .limit(MAX_SEARCHED_RUNS);
     for run in services.store.find_all::<Execution>(&query).await? {
         if jobs_of_run(services, &run).await?.iter().any(|other| other.incident_id() == job.incident_id()) {
-            return on_success(services, job, &run).await;
+            return on_success(services, job, &run, read_items).await;
         }
     }
     Ok(())

@@ -1,6 +1,6 @@
 //! The wording of messages about jobs. All of it is plain text, which the senders escape.
 
-use api::executions::ItemDigest;
+use api::executions::{ItemDigest, RowState};
 use model::execution::failure::FailureSummary;
 use model::outbox::{Fact, Notification, NotificationKind};
 use model::route::incident::{Alert, Incident, Problem};
@@ -37,6 +37,31 @@ impl ProblemReport {
     }
 }
 
+/// A run that has succeeded after a problem.
+pub(crate) struct SuccessReport {
+    pub at: Timestamp,
+    /// `None` if the run's table couldn't be read.
+    pub items: Option<ItemDigest>,
+    pub link: String,
+}
+
+impl SuccessReport {
+    /// Adds the state of the items to `text`, unless all of them are known to have succeeded.
+    fn message(&self, kind: NotificationKind, subject: String, text: String) -> Notification {
+        let Some(digest) = &self.items else {
+            return Notification::new(kind, subject, format!("{text}\n\n{UNREAD_ITEMS_NOTE}"));
+        };
+        let has_others = digest.groups.iter().any(|group| group.state != RowState::Succeeded);
+        if !has_others && digest.omissions.is_empty() {
+            return Notification::new(kind, subject, text);
+        }
+        let text = if has_others { format!("{text} Not all of its {} have succeeded.", digest.noun()) } else { text };
+        let details = items::paragraphs(&text, digest);
+        let message = Notification::new(kind, subject, [vec![text], details].concat().join("\n\n"));
+        Notification { items: Some(Box::new(serde_json::json!(digest))), ..message }
+    }
+}
+
 pub(crate) fn problem(job: &Job, incident: &Incident, report: &ProblemReport, alert: Alert) -> Notification {
     let (kind, headline) = match (report.problem, alert) {
         (Problem::Failed, Alert::First) => (NotificationKind::Failed, "Failed"),
@@ -61,24 +86,20 @@ pub(crate) fn overtaken_problem(job: &Job, report: &ProblemReport) -> Notificati
     message
 }
 
-pub(crate) fn recovery(job: &Job, incident: &Incident, at: Timestamp, link: String) -> Notification {
-    let (subject, text) = (format!("Recovered: {}", job.name()), format!("{} has succeeded.", job.name()));
-    let mut message = Notification::new(NotificationKind::Recovered, subject, text);
-    message.facts = facts([("Time", Some(time(at))), ("First problem", Some(time(incident.since)))]);
-    about(job, incident, link, message)
+pub(crate) fn recovery(job: &Job, incident: &Incident, report: &SuccessReport) -> Notification {
+    let text = format!("{} has succeeded.", job.name());
+    let mut message = report.message(NotificationKind::Recovered, format!("Recovered: {}", job.name()), text);
+    message.facts = facts([("Time", Some(time(report.at))), ("First problem", Some(time(incident.since)))]);
+    about(job, incident, report.link.clone(), message)
 }
 
-pub(crate) fn late_success(job: &Job, incident: &Incident, link: String) -> Notification {
+pub(crate) fn late_success(job: &Job, incident: &Incident, report: &SuccessReport) -> Notification {
     let text = format!(
         "{} has succeeded, but took longer than expected. It has recovered once a run ends in time.",
         job.name()
     );
-    about(
-        job,
-        incident,
-        link,
-        Notification::new(NotificationKind::Late, format!("Succeeded late: {}", job.name()), text),
-    )
+    let message = report.message(NotificationKind::Late, format!("Succeeded late: {}", job.name()), text);
+    about(job, incident, report.link.clone(), message)
 }
 
 /// Adds the parts that all messages of an incident have.
@@ -107,9 +128,10 @@ pub(crate) fn time(at: Timestamp) -> String {
 /// Returns the cause of a failure, followed by the items and the streams that say more. `digest` is `None` if the run's table
 /// couldn't be read.
 pub(crate) fn failure_text(cause: &str, summary: &FailureSummary, digest: Option<&ItemDigest>) -> String {
-    let mut paragraphs = vec![cause.to_owned()];
-    paragraphs
-        .extend(digest.map_or_else(|| vec![UNREAD_ITEMS_NOTE.to_owned()], |digest| items::paragraphs(cause, digest)));
+    let mut paragraphs = match digest {
+        Some(digest) => items::with_run_cause(cause, digest),
+        None => vec![cause.to_owned(), UNREAD_ITEMS_NOTE.to_owned()],
+    };
     let streams = [("stderr", &summary.stderr), ("stdout", &summary.stdout)]
         .into_iter()
         .filter(|(_, lines)| !cause.contains(*lines));

@@ -1,6 +1,5 @@
 //! The events that reach routes. Each step can be repeated.
 
-use api::executions::ItemDigest;
 use futures::future::BoxFuture;
 use model::route::RouteEvent;
 use model::route::incident::Problem;
@@ -10,8 +9,9 @@ use model::{Execution, Id, Status, TriggerInstance};
 use serde::Deserialize;
 use store::{Condition, Order, Query, StoreExt};
 
+use crate::executions::report::item_digest;
 use crate::executions::show::failure::Failure;
-use crate::executions::show::{summary, table};
+use crate::executions::show::summary;
 use crate::executions::wait::approval;
 use crate::routes::audience::{Job, Subject, jobs_of_run};
 use crate::routes::messages::{ProblemReport, facts, failure_text, time};
@@ -61,7 +61,7 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
     if !is_urgent && let Some(approval) = rejected_approval(services, &run, &cause).await? {
         return approvals::on_rejection(services, &jobs, &run, approval, &cause).await;
     }
-    let items = read_items(services, &run).await;
+    let items = item_digest::read(services, &run).await;
     let cause = failure_text(&cause, &tail, items.as_ref());
     let report = ProblemReport {
         problem: Problem::Failed,
@@ -80,18 +80,7 @@ async fn on_failed_run(services: &Services, instance: &TriggerInstance) -> Resul
         link: services.settings.execution_url(run.id),
         urgent_run: is_urgent.then_some(run.id),
     };
-    incidents::on_problem(services, &jobs, &report).await
-}
-
-/// Returns `None` if the run's table can't be read, which must not hold back the alert.
-async fn read_items(services: &Services, run: &Execution) -> Option<ItemDigest> {
-    match Box::pin(table::read(services, run, &ItemDigest::query())).await {
-        Ok(table) => Some(ItemDigest::new(&table)),
-        Err(error) => {
-            tracing::warn!(execution = %run.id, %error, "an alert goes out without the run's items");
-            None
-        }
-    }
+    incidents::on_problem(services, &jobs, &report, item_digest::read).await
 }
 
 /// Returns the approval whose rejection is the whole cause of a run's failure. The words alone could be a command's output.
@@ -131,7 +120,7 @@ async fn on_failed_rule(services: &Services, instance: &TriggerInstance) -> Resu
         link: failure.web_url,
         urgent_run: None,
     };
-    incidents::on_problem(services, &jobs, &report).await
+    incidents::on_problem(services, &jobs, &report, item_digest::read).await
 }
 
 async fn on_late_tick(services: &Services, instance: &TriggerInstance) -> Result<()> {
@@ -150,7 +139,7 @@ async fn on_late_tick(services: &Services, instance: &TriggerInstance) -> Result
         link: tick.web_url,
         urgent_run: None,
     };
-    incidents::on_problem(services, &jobs, &report).await
+    incidents::on_problem(services, &jobs, &report, item_digest::read).await
 }
 
 async fn jobs_of_rule(services: &Services, rule: &str, action: &str) -> Result<Vec<Job>> {

@@ -13,6 +13,7 @@ pub fn body(notification: &Notification) -> Value {
     let color = match notification.kind {
         NotificationKind::Failed => "attention",
         NotificationKind::Late | NotificationKind::Redundancy | NotificationKind::Node => "warning",
+        NotificationKind::Recovered if notification.items.is_some() => "warning",
         NotificationKind::Recovered => "good",
         NotificationKind::Approval
         | NotificationKind::Rejected

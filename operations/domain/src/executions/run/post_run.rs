@@ -15,6 +15,7 @@ use crate::executions::StoredExecution;
 use crate::executions::admit::{AdmittedExecution, awaited_approvals, consents, submit};
 use crate::executions::report::completion_triggers::{action_trigger, failure_trigger, notifications};
 use crate::executions::report::follow_up::store_individually;
+use crate::executions::report::item_digest;
 use crate::executions::report::unconfirmed_hosts::report_unconfirmed_hosts;
 use crate::triggers::ownership::team_of_report;
 use crate::{DomainError, Result, Services, routes};
@@ -30,7 +31,7 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
         services.notify_parent_workflow(&execution).await?;
         awaited_approvals::on_completed(services, &execution).await?;
         job_reruns::on_completed(services, &execution).await?;
-        routes::on_completed(services, &execution).await?;
+        routes::on_completed(services, &execution, item_digest::read).await?;
         let retries = retries(services, &execution).await?;
         let mut instances = notifications(services, &execution).await?;
         instances.extend(action_trigger(services, &execution).await?);
