@@ -65,11 +65,12 @@ const sidewaysOverflow = () => page.locator("main").evaluate(main => main.scroll
 it("opens on the state of all 20 hosts, with the failures first and their whole causes", async () => {
   await open(`/executions/${failed}`);
   await expectSummary("20 hosts", "2 failed", "9 rolled back", "0 succeeded", "9 not started");
+  await page.getByText("(of these, 1 rolled back, 1 never reached)").waitFor();
   const outcomes = await page.locator(".item-outcome").allInnerTexts();
   const touched = HOSTS.slice(0, 11).filter(host => host !== SICK_HOST && host !== DOWN_HOST);
   expect((await names()).map((name, at) => [name, outcomes[at]])).toEqual([
     [SICK_HOST, "Failed, rolled back"],
-    [DOWN_HOST, "Failed, rollback failed"],
+    [DOWN_HOST, "Failed, never reached"],
     ...touched.map(host => [host, "Rolled back"]),
     ...HOSTS.slice(11).map(host => [host, "Not started, untouched"]),
   ]);
@@ -83,6 +84,7 @@ it("opens on the state of all 20 hosts, with the failures first and their whole 
     .waitFor();
   await region("Cause")
     .getByRole("heading", { name: /^Step patch › (check failed on web08|install failed on web10)/ })
+    .getByText(/\. In all, 2 of 20 hosts failed\. 1 host couldn't be reached\.$/)
     .waitFor();
 
   const last = await rowOf("web20").boundingBox();
@@ -215,4 +217,27 @@ it("has pages, a filter and a search, all in the address", async () => {
   await link("2 failed").click();
   await expect.poll(names).toEqual([SICK_HOST, DOWN_HOST]);
   expect(page.url()).toContain("state=failed");
+});
+
+it("doesn't call a rollback succeeded that has failed within max_failures", async () => {
+  const each = { for_each: ["host:web01", "host:web02", "host:web03"], batch: "100%" };
+  const on = { host: "{{ item }}", env: { NAME: "{{ item | host_name }}" } };
+  const restore = { ...on, name: "restore", run: 'test "$NAME" = web01' };
+  await call(api, "POST", "/actions", {
+    pack: "ops",
+    name: "lenient",
+    steps: [{ ...each, ...on, name: "install", run: "exit 3" }],
+    on_failure: [
+      { ...each, name: "roll_back", max_failures: "100%", steps: [restore] },
+      { name: "tell", action: "core.noop" },
+    ],
+  });
+  await open(`/executions/${(await finished(api, (await start(api, "ops.lenient", {})).id)).id}`);
+  await region("Cleanup").getByText("roll_back (restore failed on 2 hosts)").waitFor();
+  await region("Cleanup").getByText("tell (succeeded)").waitFor();
+  await region("Cause")
+    .getByRole("heading", { name: "3 of 3 hosts failed. The rollback failed on 2 hosts." })
+    .waitFor();
+  await expectSummary("3 hosts", "3 failed", "0 succeeded");
+  await picture(page, "table-failed-rollback");
 });

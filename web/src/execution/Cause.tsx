@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 import { getWait, type Row, type Wait } from "../api/executions.ts";
 import type { RawExecution } from "../api/raw.ts";
 import { groupOf, isFailed } from "../api/status.ts";
-import type { TableRow } from "../api/table.ts";
+import type { Table } from "../api/table.ts";
 import { Answer } from "../inquiries/Answer.tsx";
 import { useCan } from "../permissions.ts";
 import { exact } from "../time/format.ts";
@@ -18,6 +18,7 @@ import { Obstacle } from "./Obstacle.tsx";
 import { PendingInquiries } from "./PendingInquiries.tsx";
 import { executionQuery, findLastSuccess } from "./queries.ts";
 import { useStepWord } from "./stepWord.ts";
+import { furtherFailures } from "./table/failures.ts";
 import { useItems } from "./timeline/useItems.ts";
 import { useFailure, useFault } from "./useFault.ts";
 import { canHideRejection, useRejection } from "./useRejection.ts";
@@ -31,8 +32,8 @@ interface Props {
   path: Row[];
   /** The table below has the failures of all hosts. */
   isBrief: boolean;
-  /** The rows of the table that are loaded. */
-  items: TableRow[];
+  /** The page of the table that is loaded. */
+  table: Table | undefined;
 }
 
 /** Says why an execution failed or waits, with what helps beside it. */
@@ -57,13 +58,14 @@ export function Cause(props: Props): ReactNode {
   );
 }
 
-function Failed({ raw, row, path, isBrief, items }: Props): ReactNode {
+function Failed({ raw, row, path, isBrief, table }: Props): ReactNode {
   const { Step } = useStepWord();
   const { task, outcome, summary, detail } = useFault(path.at(-1) ?? row);
-  const item = items.find(({ cells }) =>
+  const item = table?.rows.find(({ cells }) =>
     cells.some(cell => cell?.execution && cell.execution === path.at(-1)?.id),
   );
   const hosts = useFailure(row).data?.hosts.map(host => host.name) ?? [];
+  const further = table ? furtherFailures(table) : [];
   return (
     <section className="cause" data-group="failed" data-is-brief={isBrief} aria-label="Cause">
       <h2>
@@ -71,6 +73,7 @@ function Failed({ raw, row, path, isBrief, items }: Props): ReactNode {
         <Path path={path} item={item?.name} />
         {path.length > 0 && task && " › "}
         {task} {outcome}
+        {further.length > 0 && `. ${further.join(" ")}`}
       </h2>
       {summary && <p className="cause-text">{summary}</p>}
       {detail && !isBrief && <pre>{detail}</pre>}

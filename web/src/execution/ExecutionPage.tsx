@@ -18,6 +18,7 @@ import { Reruns } from "./Reruns.tsx";
 import type { RunSearch } from "./search.ts";
 import { StepWordContext, stepWordOf } from "./stepWord.ts";
 import { type Layout, Tasks } from "./Tasks.tsx";
+import { hasFailedCleanup } from "./table/failures.ts";
 import { useTable } from "./table/useTable.ts";
 import { NO_PATH, useDecisive } from "./useDecisive.ts";
 import { useHasResult } from "./useHasResult.ts";
@@ -62,8 +63,11 @@ function Run({ raw }: { raw: RawExecution }): ReactNode {
   const layout = layoutOf(row, search, table !== undefined);
   const showsTable = layout === "table";
   const hasFailedRows = Boolean(table?.counts.failed || table?.counts.unknown);
-  const hasCleanupInRows =
-    isCompleted(row.status) && table?.columns.every(({ cleanup, once }) => !(cleanup && once));
+  // The rows show a cleanup that runs only for them, and the headline of a failed run names its failures.
+  const isCleanupShown =
+    isCompleted(row.status) &&
+    table?.columns.every(({ cleanup, once }) => !(cleanup && once)) &&
+    (isFailed(row.status) || !hasFailedCleanup(table));
   const hasOutput = useHasResult(raw, showsTable && row.status === "succeeded");
   // The table has the page to itself, unless it leaves a question open.
   const isAsked = Boolean(search.task ?? search.show ?? search.line);
@@ -91,11 +95,11 @@ function Run({ raw }: { raw: RawExecution }): ReactNode {
             raw={raw}
             row={row}
             path={explained}
-            items={tableQuery.data?.rows ?? []}
+            table={tableQuery.data}
             isBrief={hasFailedRows || !isLayoutKnown}
           />
         )}
-        {row.isWorkflow && isLayoutKnown && !hasCleanupInRows && <Cleanup row={row} />}
+        {row.isWorkflow && isLayoutKnown && !isCleanupShown && <Cleanup row={row} table={tableQuery.data} />}
         <Files id={row.id} status={row.status} />
         {tableQuery.error && (row.isWorkflow || table) && (
           <Failure
