@@ -42,9 +42,9 @@ export function hasRollback({ columns }: Table): boolean {
 /** Returns the outcomes of all failed rows, such as "of these, 1 rolled back", if any is known. */
 export function failuresText({ failures }: Pick<Table, "failures">): string | undefined {
   const all = [
-    [failures?.rolled_back, "rolled back"],
-    [failures?.rollback_failed, "with a failed rollback"],
-    [failures?.unreached, "never reached"],
+    [failures.rolled_back, "rolled back"],
+    [failures.rollback_failed, "with a failed rollback"],
+    [failures.unreached, "never reached"],
   ] as const;
   const parts = all.flatMap(([count, words]) => (count ? [`${count.toLocaleString("en")} ${words}`] : []));
   return parts.length > 0 ? `of these, ${parts.join(", ")}` : undefined;

@@ -17,7 +17,7 @@ pub(super) struct Column {
     /// Its own kind of cleanup, or else that of the step around it.
     pub cleanup: Option<CleanupKind>,
     pub can_change: bool,
-    /// Whether all its executions are requests that only read; `None` if it has none.
+    /// `true` if all its executions are requests that only read; `None` if it has none.
     pub only_reads: Option<bool>,
     /// Set if an action has run for it, and not only workflows whose steps are known.
     pub has_own_work: bool,
