@@ -68,6 +68,13 @@ impl Names {
         }
     }
 
+    /// If the inventory has this valid name, returns another of its names that would become the same.
+    pub fn rival(&self, valid: &str) -> Option<&String> {
+        let origins = self.origins.get(&self.kind.key(valid))?;
+        let is_rival = |other: &&String| *other != valid && !is_name(other);
+        origins.iter().find(is_rival).filter(|_| origins.iter().any(|name| name == valid))
+    }
+
     /// Returns `true` if the inventory has a name that becomes this one.
     pub fn contains(&self, valid: &str) -> bool {
         self.origins.contains_key(&self.kind.key(valid))

@@ -3,6 +3,7 @@
 mod inventory;
 mod login_test;
 mod sync;
+mod takeovers;
 mod view;
 
 use api::executions::ReleaseExecutionLocks;

@@ -9,6 +9,7 @@ use api_client::IntoRequest;
 use model::Object;
 
 use super::inventory::{Inventory, Kind, Names};
+use super::takeovers;
 use crate::args::{argument, flag, option, resource_name};
 use crate::command::Command;
 use crate::context::Context;
@@ -73,13 +74,16 @@ async fn sync(context: &Context) -> Result<()> {
     let hosts = Names::new(Kind::Host, listed.iter().flat_map(|listed| &listed.hosts).chain(settings.keys()));
     let selected_groups = settings.values().flat_map(|settings| &settings.groups);
     let groups = Names::new(Kind::Group, listed.iter().flat_map(|listed| &listed.groups).chain(selected_groups));
+    let registered = hosts_of_source(context, &name).await?;
+    takeovers::check(&settings, &registered, &hosts, &groups)
+        .map_err(|reason| Error::failed(format!("Nothing was changed. {reason}")))?;
     let mut selected = translate(settings, &hosts, &groups, context.matches.text("key").as_deref());
     if selected.is_empty() {
         return Err(Error::failed(
             "Nothing was changed, because the inventory has no hosts that are reached over SSH.",
         ));
     }
-    keep_left_out(context, &name, &hosts, &mut selected).await?;
+    keep_left_out(registered, &hosts, &mut selected);
     let manifest = Manifest { name: Some(name.clone()), hosts: selected, ..Manifest::default() };
     crate::apply::carry_out(context, manifest, &name).await
 }
@@ -122,15 +126,17 @@ fn translate(found: BTreeMap<String, HostSettings>, hosts: &Names, groups: &Name
     selected
 }
 
-/// Adds the source's other hosts that the inventory still lists, with their present settings, so that they aren't pruned.
-async fn keep_left_out(context: &Context, source: &str, listed: &Names, selected: &mut Hosts) -> Result<()> {
-    let registered = context.client.call(ListHosts.query(&HostListQuery::default())).await?;
-    let mut kept = Vec::from_iter(registered.into_iter().map(|listed| listed.host));
-    kept.retain(|host| {
-        host.source.as_deref() == Some(source) && listed.contains(&host.name) && !selected.contains_key(&host.name)
-    });
+async fn hosts_of_source(context: &Context, source: &str) -> Result<Vec<Host>> {
+    let listed = context.client.call(ListHosts.query(&HostListQuery::default())).await?;
+    Ok(listed.into_iter().map(|listed| listed.host).filter(|host| host.source.as_deref() == Some(source)).collect())
+}
+
+/// Adds to `selected` the source's other registered hosts that the inventory still lists, so that they aren't pruned.
+/// They keep their current settings.
+fn keep_left_out(mut kept: Vec<Host>, listed: &Names, selected: &mut Hosts) {
+    kept.retain(|host| listed.contains(&host.name) && !selected.contains_key(&host.name));
     if kept.is_empty() {
-        return Ok(());
+        return;
     }
     let mut names = Vec::from_iter(kept.iter().take(MAX_NAMED_HOSTS).map(|host| host.name.as_str())).join(", ");
     if kept.len() > MAX_NAMED_HOSTS {
@@ -141,5 +147,4 @@ async fn keep_left_out(context: &Context, source: &str, listed: &Names, selected
          To remove one, run `st2 host delete NAME`."
     ));
     selected.extend(kept.iter().map(|host| (host.name.clone(), Some(host.settings()))));
-    Ok(())
 }

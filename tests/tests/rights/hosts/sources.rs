@@ -122,5 +122,11 @@ async fn a_sync_renames_hosts_and_prunes_only_those_that_are_gone() -> Result<()
     before.as_array_mut().unwrap().retain(|host| host["name"] != "gone");
     assert_eq!(fleet.admin.get("/v1/hosts").await?, before);
     assert_eq!(fleet.admin.get("/v1/hosts/app2").await?["groups"], json!(["group_2024"]));
+
+    write("app1: {}, host_42: {ansible_host: 192.0.2.99}")?;
+    assert_has(fleet.st2(&sync).unwrap_err(), "The hosts \"42\" and \"host_42\" have the same name in Squall");
+    fleet.write("hosts.yaml", "all: {children: {'2024': {hosts: {app1: }}, group_2024: {hosts: {app2: }}}}")?;
+    assert_has(fleet.st2(&sync).unwrap_err(), "The groups \"2024\" and \"group_2024\" have the same name in Squall");
+    assert_eq!(fleet.admin.get("/v1/hosts").await?, before);
     Ok(())
 }
