@@ -240,9 +240,11 @@ impl Replay {
                     }
                 }
                 // Squall's errors also name the field that is wrong, and its executions their hosts.
+                // The view of an action's parameters names those that take hosts.
                 let is_own = |key: &str| match key {
                     "field" | "permission" => theirs.contains_key("faultstring"),
                     "hosts" => theirs.contains_key("liveaction"),
+                    "host_parameters" => path.is_empty() && theirs.contains_key("parameters"),
                     _ => false,
                 };
                 let more = ours.keys().filter(|key| !theirs.contains_key(*key) && !is_own(key));
