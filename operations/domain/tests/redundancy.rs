@@ -47,6 +47,19 @@ fn answer_is_ok_exactly_if_every_host_may_fail() {
 }
 
 #[test]
+fn a_standby_is_rebuilt_only_while_there_is_a_primary() {
+    let advice = |hosts: &str| {
+        let mut set = members(hosts);
+        set.members[1..].iter_mut().for_each(|standby| standby.fault = Some(MemberFault::NotReplicating));
+        assess(vec![(Service::Postgres, set)]).components.remove(0).advice.unwrap()
+    };
+    assert!(advice("abc").contains("rebuild it from the primary"));
+    let during_failover = advice("Abc");
+    assert!(during_failover.contains("don't rebuild a member now"), "{during_failover}");
+    assert!(!during_failover.contains("from the primary"), "{during_failover}");
+}
+
+#[test]
 fn damage_design_and_ignorance_are_told_apart() {
     for (hosts, caveat, expected) in [
         ("abC", None, State::Lost),

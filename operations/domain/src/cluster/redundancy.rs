@@ -88,6 +88,12 @@ fn is_unavailable(member: &Member) -> bool {
     matches!(member.fault, Some(MemberFault::Unavailable(_)))
 }
 
+/// Returns `true` if some members respond, and all of those have nothing to replicate from.
+fn lacks_primary(set: &MemberSet) -> bool {
+    let mut responding = set.members.iter().filter(|member| !is_unavailable(member)).peekable();
+    responding.peek().is_some() && responding.all(|member| member.fault == Some(MemberFault::NotReplicating))
+}
+
 /// Returns the hosts that have several members, none of which responds.
 fn silent_hosts(observed: &[(Service, MemberSet)]) -> Vec<&str> {
     let mut by_host = BTreeMap::<&str, Vec<&Member>>::new();
@@ -100,11 +106,20 @@ fn silent_hosts(observed: &[(Service, MemberSet)]) -> Vec<&str> {
 
 fn assess_component(service: Service, mut set: MemberSet) -> ComponentRedundancy {
     set.members.sort_by(|a, b| a.name.cmp(&b.name));
-    let (mut sentences, mut steps) = (Vec::new(), Vec::from_iter(restart(service, &set)));
+    let mut sentences = Vec::new();
+    let mut steps = Vec::from_iter(restart(service, &set));
+    let lacks_primary = lacks_primary(&set);
+    if lacks_primary {
+        sentences.push("There is no primary.".to_owned());
+        steps.push(format!(
+            "A failover can take a minute, so don't rebuild a member now. If none is promoted, check the logs of {}.",
+            service.program()
+        ));
+    }
     for member in &set.members {
         if let Some(fault) = &member.fault {
             sentences.push(format!("{} {fault}.", member.name));
-            steps.extend(repair(service, member, fault));
+            steps.extend(repair(service, member, fault).filter(|_| !lacks_primary));
         }
     }
     let healthy = Vec::from_iter(set.members.iter().filter(|member| member.fault.is_none()));
