@@ -95,7 +95,8 @@ fn judge_node(node: &ClusterNode, now: Timestamp) -> Vec<Finding> {
     let name = &node.name;
     if !node.is_up {
         let advice = format!(
-            "Start it. If it won't come back, run `squall cluster remove {name}`, or Ansible's playbook `remove_node`."
+            "Start it. If it won't come back, remove it: with the playbook `remove_node` if Ansible installed it, or \
+             else with `squall cluster remove {name}`."
         );
         return vec![Finding::failure("nodes", format!("{name} is down or cut off"), advice)];
     }
