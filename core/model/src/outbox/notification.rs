@@ -38,7 +38,7 @@ pub struct Notification {
     pub incident: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<FileRef>,
-    /// The state of a failed run's items, as webhooks get it. `text` says the same.
+    /// The state of a run's items, as webhooks get it. `text` says the same.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub items: Option<Box<serde_json::Value>>,
 }
