@@ -5,9 +5,9 @@ use std::net::IpAddr;
 
 use expr::workflow::steps::Type;
 use model::host::is_name;
-use model::host::selector::Selector;
 use workflow::steps::Steps;
 
+use super::group_tests;
 use super::host_items::HostItems;
 use super::text_tests::{Relation, TextTest, Tokens};
 use crate::lint::findings::{Findings, Place};
@@ -23,6 +23,8 @@ pub struct Known<'a> {
 }
 
 pub fn check(template: &str, known: &Known<'_>, place: &Place, findings: &mut Findings) {
+    let hosts = known.steps.host_parameters.iter().map(String::as_str).chain(known.items.map(|_| "item"));
+    group_tests::check(template, &Vec::from_iter(hosts), place, findings);
     let tokens = Tokens::of(template);
     let tests = tokens.tests();
     for test in tests.iter().take_while(|_| budget::check_time().is_ok()) {
@@ -78,23 +80,14 @@ impl Known<'_> {
         if hosts == HostItems::Mixed || is_also_tested_for(&format!("host:{text}")) {
             return None;
         }
-        let right_test = |name: &str| match relation {
-            Relation::Equals => format!("{subject} == 'host:{name}'"),
-            Relation::Contains if is_text => format!("'host:{name}' in {subject} | list"),
-            Relation::Contains => format!("'host:{name}' in {subject}"),
-        };
-        if let Some(Selector::Group(_)) = Selector::parse(text) {
-            let message = format!(
-                "A group is replaced by its hosts, so \"{subject}\" never has '{text}'. Test for a host, as in {}, or let \
-                 the caller choose with another parameter.",
-                right_test("web1")
-            );
-            return Some((Severity::Warning, message));
-        }
         if !is_name(text) || hosts == HostItems::Chosen && text.parse::<IpAddr>().is_ok() {
             return None;
         }
-        let right = right_test(text);
+        let right = match relation {
+            Relation::Equals => format!("{subject} == 'host:{text}'"),
+            Relation::Contains if is_text => format!("'host:{text}' in {subject} | list"),
+            Relation::Contains => format!("'host:{text}' in {subject}"),
+        };
         Some(if hosts == HostItems::Registered {
             let message =
                 format!("The items of this loop have the form host:NAME, so none is '{text}'. Write {right}.");

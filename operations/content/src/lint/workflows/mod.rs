@@ -7,6 +7,7 @@ mod chain;
 mod config_keys;
 mod failures;
 mod fixed_tests;
+mod group_tests;
 mod host_items;
 mod inquiries;
 mod jinja_names;
@@ -69,8 +70,16 @@ pub fn read(source: &mut PackSource, findings: &mut Findings) -> BTreeMap<String
         let duplicates = if language == WorkflowLanguage::Orquesta { Severity::Error } else { Severity::Warning };
         let Some(document) = source.files.mapping(&file, duplicates, findings) else { continue };
         let place = Place::file(&file);
-        let workflow =
-            findings.bounded(&place, |findings| inspect(language, document, source.behavior, &place, findings));
+        let actions =
+            source.of_kind(FileKind::Action).filter(|action| layout::entry_point(action) == Some(file.clone()));
+        // Steps have their parameters in the same file, and check their own templates.
+        let parameters = actions.filter(|_| document.get("steps").is_none());
+        let parameters = parameters.filter_map(|action| action.content["parameters"].as_object()).flatten();
+        let parameters = parameters.map(|(name, schema)| (name.clone(), schema.clone())).collect();
+        let workflow = findings.bounded(&place, |findings| {
+            group_tests::check_definition(&document, &parameters, &place, findings);
+            inspect(language, document, source.behavior, &place, findings)
+        });
         workflows.extend(workflow.map(|workflow| (file, workflow)));
     }
     workflows

@@ -7,11 +7,12 @@ use regex::Regex;
 use crate::lint::code::pattern;
 
 static TAG: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?s)\{#.*?#\}|\{[{%]-?(.*?)-?[}%]\}"));
+static TAG_OR_YAQL: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?s)\{#.*?#\}|\{[{%]-?(.*?)-?[}%]\}|<%(.*?)%>"));
 static TOKEN: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r#"(?s)'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|\w+(?:\.\w+)*|[=!]=|\S"#));
+    LazyLock::new(|| pattern(r#"(?s)'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|\w+(?:\.\w+)*|[=!]=|=>|\S"#));
 
 /// Ends the tokens of each tag.
-const END: &str = "";
+pub const END: &str = "";
 /// The tokens beside a test that bind less tightly than its operator.
 const BEFORE: [&str; 9] = [END, "and", "or", "not", "if", "elif", "else", "(", ","];
 const AFTER: [&str; 7] = [END, "and", "or", "if", "else", ")", ","];
@@ -39,12 +40,31 @@ pub struct Tokens<'t>(Vec<&'t str>);
 
 impl<'t> Tokens<'t> {
     pub fn of(template: &'t str) -> Self {
+        Self::read(template, &TAG)
+    }
+
+    /// Like [`Self::of`], but also reads YAQL.
+    pub fn of_both_languages(template: &'t str) -> Self {
+        Self::read(template, &TAG_OR_YAQL)
+    }
+
+    fn read(template: &'t str, tags: &Regex) -> Self {
         let mut tokens = vec![END];
-        for inside in TAG.captures_iter(template).filter_map(|tag| tag.get(1)) {
+        for inside in tags.captures_iter(template).filter_map(|tag| tag.get(1).or_else(|| tag.get(2))) {
             tokens.extend(TOKEN.find_iter(inside.as_str()).map(|token| token.as_str()));
             tokens.push(END);
         }
         Self(tokens)
+    }
+
+    /// Returns them with [`END`] around each tag.
+    pub fn all(&self) -> &[&'t str] {
+        &self.0
+    }
+
+    /// Returns `true` if a statement begins by binding this name.
+    pub fn binds(&self, name: &str) -> bool {
+        self.0.windows(3).any(|start| start[0] == END && BINDING.contains(&start[1]) && start[2] == name)
     }
 
     pub fn words(&self) -> impl Iterator<Item = &'t str> {
@@ -91,6 +111,6 @@ fn tests_at<'t>(tokens: &[&'t str]) -> Option<Vec<TextTest<'t>>> {
     }
 }
 
-fn unquoted(token: &str) -> Option<&str> {
+pub fn unquoted(token: &str) -> Option<&str> {
     ['\'', '"'].into_iter().find_map(|quote| token.strip_prefix(quote)?.strip_suffix(quote))
 }
