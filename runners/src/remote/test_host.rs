@@ -7,7 +7,7 @@ use domain::executions::admit::hosts::PermittedHosts;
 use domain::hosts::last_tests;
 use model::host::login_test::{LoginCheck, LoginStep, LoginTest};
 use model::host::selector::Selector;
-use model::{Host, Object, Status};
+use model::{Host, Object, Status, Team};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
@@ -74,6 +74,8 @@ async fn test(run: &Attempt<'_>, host: &Host) -> Result<LoginTest, AttemptError>
     }
     if login.is_ok() && host.key.is_some() {
         checks.push(check_node_key(run, host).await?);
+    } else if login.is_ok() {
+        checks.extend(check_teams(run, host).await?);
     }
     Ok(LoginTest { node: run.host.options.hostname.clone(), succeeded: login.is_ok(), checks })
 }
@@ -110,6 +112,30 @@ async fn check_sudo(connection: &Connection) -> LoginCheck {
         reason,
         "This matters only for actions with sudo. Give the user a NOPASSWD rule in sudoers, or pass sudo_password.",
     )
+}
+
+/// Warns of the teams that have a host without a stored key, but can't use the node's keys as the test has done.
+async fn check_teams(run: &Attempt<'_>, host: &Host) -> Result<Option<LoginCheck>, AttemptError> {
+    let teams = run.services.rbac.teams().await?;
+    let has_host = |team: &&Team| host.selectors().any(|selector| team.hosts.contains(&selector.to_string()));
+    let refused = teams.iter().filter(has_host).map(|team| team.name.as_str());
+    let refused = Vec::from_iter(refused.filter(|team| !run.host.options.ssh.lends_credentials_to(Some(team))));
+    let teams = match refused[..] {
+        [] => return Ok(None),
+        [team] => format!("team {team}"),
+        _ => format!("teams {}", refused.join(", ")),
+    };
+    Ok(Some(LoginStep::NodeKey.warning(
+        format!(
+            "The host has no stored key, so this test used the node's own key. The runs of {teams} can't use that key, and \
+             will be refused unless they pass a private key or a password"
+        ),
+        format!(
+            "An administrator can give the host a stored key with `st2 host set {} --key NAME`, or list the {teams} in \
+             ssh.teams.",
+            host.name
+        ),
+    )))
 }
 
 async fn check_node_key(run: &Attempt<'_>, host: &Host) -> Result<LoginCheck, AttemptError> {

@@ -5,6 +5,7 @@ use model::runner::Place;
 use model::{Execution, Host};
 
 use super::review::review;
+use crate::access::action_token::OPERATOR;
 use crate::executions::basis::Basis;
 use crate::executions::basis::written_hosts::WrittenHosts;
 use crate::executions::wait::permits::host_locks;
@@ -68,6 +69,7 @@ impl PermittedHosts {
     pub async fn of_test(services: &Services, execution: &Execution, host: &Host) -> Result<Self> {
         let user = execution.context.principal().unwrap_or(services.system_user());
         if let Some(rights) = services.rbac.rights()
+            && !is_from_node_host(execution)
             && !rights.can_use_host(user, host).await?
             && !rights.can_maintain_host(user, host).await?
         {
@@ -88,4 +90,14 @@ impl PermittedHosts {
     pub fn withheld(&self) -> &[WithheldHost] {
         &self.withheld
     }
+}
+
+/// Returns `true` for a request with the token of `squall env`, which has all rights but no roles. A user of that name
+/// gets here only if a route has checked their right: otherwise they need a role for the action, or a rule or workflow.
+fn is_from_node_host(execution: &Execution) -> bool {
+    execution.context.principal() == Some(model::Principal::User(OPERATOR))
+        && execution.admitted_for.is_empty()
+        && execution.parent.is_none()
+        && execution.cause.is_none()
+        && !execution.context.rule.is_present()
 }
