@@ -33,6 +33,9 @@ pub struct HostList {
     pub users: BTreeSet<OwnedPrincipal>,
     /// Set if the action's author chose the hosts.
     pub is_fixed: bool,
+    /// Set if authors lend the hosts to a caller who has no right to them. `users` then count even in a team's execution.
+    #[serde(default, skip_serializing_if = "crate::execution::is_default")]
+    pub is_lent: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

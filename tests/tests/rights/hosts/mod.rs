@@ -2,6 +2,7 @@
 
 mod access;
 mod keys;
+mod lending;
 mod lists;
 mod locks;
 mod login_tests;

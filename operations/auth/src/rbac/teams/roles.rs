@@ -22,6 +22,10 @@ pub const HARMLESS_ACTIONS: [&str; 9] = [
     "core.wait",
 ];
 
+/// Actions that a team's workflows and rules may run. As the team, they reach only what its own remote actions reach. A
+/// member who ran them directly would log in with the node's keys.
+const LOGIN_ACTIONS: [&str; 1] = ["linux.wait_for_ssh"];
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Level {
     Viewer,
@@ -80,6 +84,8 @@ enum On {
     Hosts,
     /// Actions outside the team's packs: harmless, used and offered ones.
     SharedActions,
+    /// The [`LOGIN_ACTIONS`].
+    LoginActions,
     /// Runner types and policy types.
     Types,
     /// The member's own executions and API keys.
@@ -123,7 +129,7 @@ const OPERATE: Rights = &[
 ];
 
 /// Members reach the team's hosts only through its actions.
-const USE_HOSTS: Rights = &[(On::Hosts, &[HostUse])];
+const USE_HOSTS: Rights = &[(On::Hosts, &[HostUse]), (On::LoginActions, &[ActionView, ActionExecute])];
 
 const USE_KEYS: Rights = &[(On::Keys, &[KeyValuePairView, KeyValuePairSet, KeyValuePairDelete])];
 
@@ -175,6 +181,7 @@ fn uids(on: On, teams: &Teams, team: &Team, user: &str) -> Vec<String> {
             let actions = team.uses.iter().map(NamePattern::as_str).chain(offered).chain(HARMLESS_ACTIONS);
             actions.map(|action| Target::action(action).uid).collect()
         }
+        On::LoginActions => LOGIN_ACTIONS.iter().map(|action| Target::action(action).uid).collect(),
         On::Types => vec!["runner_type:*".to_owned(), "policy_type:*".to_owned()],
         On::Personal => vec![format!("user:{user}")],
         On::Automated => vec![format!("user:{}", team.principal())],

@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::{ExecutionRequest, Origin, ParameterSource, marking};
 use crate::access::acting;
 use crate::services::catalog::Plan;
-use crate::{Denial, Result, Services};
+use crate::{Denial, Feature, Result, Services};
 
 /// Sets the team of a request: that of its action, else the one that asks for it.
 pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut ExecutionRequest) -> Result<()> {
@@ -68,10 +68,16 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
                 _ => {}
             }
         }
-        // A team's work needs only the team's rights to hosts. Actions other than workflows check their writers
+        // A team's own work needs only the team's rights to hosts. Actions other than workflows check their writers
         // directly.
-        if plan.is_workflow() && request.context.acting_team().is_none() && !rights.is_admin(principal).await? {
+        let acting_team = request.context.acting_team();
+        let is_used = team.is_none() && acting_team.is_some() && services.supports(Feature::MARKS);
+        let is_team = acting_team == Some(principal);
+        if plan.is_workflow() && (acting_team.is_none() || is_used) && !rights.is_admin(principal).await? {
             marking::mark(plan, request, &Chooser::Limited(writer.clone()));
+            if is_team {
+                marking::mark_surroundings(request, &Chooser::Limited(writer.clone()));
+            }
         }
         if is_restricted {
             marking::mark(plan, request, &Chooser::Restricted(writer));

@@ -29,8 +29,7 @@ pub(super) fn mark(plan: &Plan, request: &mut ExecutionRequest, by: &Chooser) {
         }
     }
     if *by == Chooser::Request {
-        request.marks.context.extend(own());
-        request.marks.datastore.extend(own().under("user"));
+        mark_surroundings(request, by);
     } else if matches!(request.source, ParameterSource::Caller) {
         request.marks.context.extend(
             set_by_client(&request.context).keys().map(|name| own().under(name)).collect::<Marks>().bounded(None),
@@ -39,6 +38,13 @@ pub(super) fn mark(plan: &Plan, request: &mut ExecutionRequest, by: &Chooser) {
             request.marks.datastore.extend(own().under("user"));
         }
     }
+}
+
+/// Marks the whole context of a request, and the keys in the scope of its user or team.
+pub(super) fn mark_surroundings(request: &mut ExecutionRequest, by: &Chooser) {
+    let own = || Marks::whole(by.clone(), Form::Set);
+    request.marks.context.extend(own());
+    request.marks.datastore.extend(own().under("user"));
 }
 
 fn set_by_client(context: &ExecutionContext) -> Object {

@@ -54,7 +54,9 @@ async fn choosers(services: &Services, inquiry: &Execution, user: Principal<'_>)
     }
     let teams = rights.teams().await?;
     let workflows = ancestors(services, inquiry.parent).await?;
-    let needs_hosts = workflows.iter().any(|workflow| workflow.team().is_none());
+    // A workflow from a team's `uses` acts as that team, but can reach more hosts.
+    let needs_hosts =
+        workflows.iter().any(|workflow| workflow.team().is_none() || teams.of_ref(&workflow.action).is_none());
     let mut is_restricted = false;
     for (level, workflow) in (1..).zip(&workflows) {
         is_restricted |= match teams.of_ref(&workflow.action) {

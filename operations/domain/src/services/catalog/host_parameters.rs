@@ -1,5 +1,7 @@
 //! The parameters that name the hosts on which an action acts.
 
+use expr::params::has_template;
+use model::host::selector::{has_selector, list_in};
 use model::runner::Control;
 use model::{Object, has_text};
 use serde_json::{Value, json};
@@ -15,6 +17,13 @@ pub fn host_parameters(action: &model::Action, parameters: &Object) -> Object {
 }
 
 impl super::Plan {
+    /// Returns the default of a parameter that callers can set, if it selects registered hosts without a template.
+    pub fn default_hosts(&self, name: &str) -> Option<String> {
+        let schema = self.parameters.get(name).filter(|schema| schema["immutable"] != true)?;
+        let default = schema.get("default").filter(|default| self.takes_selectors(name) && !has_template(default))?;
+        list_in(default).filter(|list| has_selector(list))
+    }
+
     /// Returns `true` if admission expands the selectors in a parameter. Other code wouldn't know how to reach the hosts.
     pub fn takes_selectors(&self, name: &str) -> bool {
         let Some(schema) = self.host_parameters.get(name) else { return false };

@@ -22,12 +22,16 @@ pub(super) async fn require_use(
     users: &BTreeSet<OwnedPrincipal>,
     host: &Host,
 ) -> Result<()> {
+    match execution.context.acting_team() {
+        Some(team) => require_use_by(services, &[team.into()].into(), host).await,
+        None => require_use_by(services, users, host).await,
+    }
+}
+
+/// Fails unless each of the users and teams may use the host.
+pub(super) async fn require_use_by(services: &Services, users: &BTreeSet<OwnedPrincipal>, host: &Host) -> Result<()> {
     let Some(rights) = services.rbac.rights() else { return Ok(()) };
-    let principals = match execution.context.acting_team() {
-        Some(team) => vec![team],
-        None => users.iter().map(OwnedPrincipal::as_principal).collect(),
-    };
-    for principal in principals {
+    for principal in users.iter().map(OwnedPrincipal::as_principal) {
         if !rights.can_use_host(principal, host).await? {
             let host = host.name.clone();
             return Err(DomainError::from(match principal {

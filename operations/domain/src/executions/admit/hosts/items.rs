@@ -7,6 +7,7 @@ use model::Execution;
 use model::execution::Purpose;
 use model::host::selection::HostSelection;
 
+use super::lending;
 use super::resolver::{Choosers, Resolver};
 use crate::access::acting;
 use crate::executions::admit::failed_hosts::require_none_skipped;
@@ -26,7 +27,12 @@ pub async fn select_items(
     let purpose = if is_cleanup || is_in_cleanup(services, workflow).await? { Purpose::Cleanup } else { Purpose::Main };
     let mut resolver = Resolver::new(services, workflow, Some(workflow.id), purpose, HostSelection::default()).await?;
     let authors = BTreeSet::from_iter(workflow.authors.iter().cloned());
-    let items = resolver.resolve(list, &authors, &Choosers::new()).await?.items;
+    let items = match resolver.resolve(list, &authors, &Choosers::new()).await {
+        Err(refusal) if lending::may_lift(services, &refusal) && lending::is_in_used_workflow(workflow) => {
+            Box::pin(resolver.resolve_lent(list, &authors, &Choosers::new())).await?.items
+        }
+        own => own?.items,
+    };
     if let Some(rerun) = workflow.continuation.as_ref().filter(|_| purpose != Purpose::Cleanup) {
         require_none_skipped(&resolver.selection, &rerun.failed_hosts)?;
     }

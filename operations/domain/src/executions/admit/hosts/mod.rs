@@ -5,6 +5,7 @@
 mod checks;
 mod cleanup;
 mod items;
+mod lending;
 mod logins;
 mod resolver;
 mod review;
@@ -21,6 +22,7 @@ use model::{Execution, OwnedPrincipal};
 
 pub use self::checks::require_no_other_login;
 pub use self::items::select_items;
+use self::lending::RefusedList;
 pub use self::logins::PermittedHosts;
 use self::resolver::{Choosers, Resolver};
 pub(crate) use self::review::{reselect, state};
@@ -80,7 +82,7 @@ impl HostRequest {
         &self,
         services: &Services,
         plan: &Plan,
-        execution: &Execution,
+        execution: &mut Execution,
         secrets: &SecretTexts,
     ) -> Result<HostSelection> {
         let expects_selectors =
@@ -114,6 +116,7 @@ impl HostRequest {
             return Ok(selection);
         }
         let mut resolver = Resolver::new(services, execution, execution.parent, purpose, selection).await?;
+        let mut within_default = Vec::new();
         for (name, list) in selecting {
             let in_field = |error| match error {
                 DomainError::Invalid(text) => {
@@ -126,19 +129,35 @@ impl HostRequest {
             let selects = |item: &HostItem<'_>| matches!(item, HostItem::Included(_));
             let of_users = list.marks.clone().filter(|by, _| matches!(by, Chooser::Limited(_)));
             let is_chosen = chosen_items(&list.value, &of_users).iter().any(selects);
-            let choosers = if is_chosen { choosers(&of_users) } else { Choosers::new() };
-            let resolved = resolver.resolve(&list.text, &users, &choosers).await.map_err(in_field)?;
+            let mut choosers = if is_chosen { choosers(&of_users) } else { Choosers::new() };
+            let own = resolver.resolve(&list.text, &users, &choosers).await;
+            let is_lent = own.is_err();
+            let resolved = match own {
+                Err(refusal) if lending::may_lift(services, &refusal) => {
+                    let writers = &self.writers;
+                    let refused = RefusedList { parameter: name, list, writers, users: &users, choosers: &choosers };
+                    let loan = Box::pin(refused.borrow(services, plan, execution, &mut resolver)).await;
+                    let loan = loan.map_err(in_field)?.ok_or(refusal)?;
+                    if loan.is_within_default {
+                        choosers.clear();
+                        within_default.push(name);
+                    }
+                    users = loan.users;
+                    loan.resolved
+                }
+                own => own.map_err(in_field)?,
+            };
             if plan.action.capabilities().place == model::runner::Place::Ssh {
                 let given = execution.parameters.object();
                 resolved.hosts.iter().try_for_each(|host| require_no_other_login(host, &given))?;
             }
             users.extend(choosers.into_keys().filter(|_| !resolved.has_accepted_hosts));
-            resolver
-                .selection
-                .lists
-                .insert(name.clone(), HostList { items: resolved.items, users, is_fixed: is_fixed(list) });
+            let selected = HostList { items: resolved.items, users, is_fixed: is_fixed(list), is_lent };
+            resolver.selection.lists.insert(name.clone(), selected);
         }
-        Ok(resolver.selection)
+        let selection = resolver.selection;
+        within_default.into_iter().for_each(|name| lending::attribute_to_author(execution, name));
+        Ok(selection)
     }
 
     /// Returns those who need the right to all hosts of a list, unless the execution acts as a team.

@@ -39,6 +39,8 @@ pub(super) struct Resolver<'a> {
     approved: Option<ApprovedHosts>,
     earlier: EarlierTasks<'a>,
     known: HostsByName,
+    /// Set while a list is resolved with the rights of its authors and choosers alone.
+    is_lent: bool,
     pub selection: HostSelection,
 }
 
@@ -63,7 +65,49 @@ impl<'a> Resolver<'a> {
             workflow = found.parent;
         }
         let earlier = EarlierTasks::of(services, execution, purpose).await?;
-        Ok(Self { services, execution, purpose, above, approved, earlier, known: HostsByName::new(), selection })
+        let known = HostsByName::new();
+        Ok(Self { services, execution, purpose, above, approved, earlier, known, is_lent: false, selection })
+    }
+
+    /// Returns `true` if a list selects nothing but hosts that `outer` selects. Apart from the selectors of `outer`, it
+    /// must not include other hosts either, even if it removes them again.
+    pub async fn is_within(&mut self, list: &str, outer: &str) -> Result<bool> {
+        for group in lists::groups_in(outer).map_err(DomainError::Invalid)? {
+            match self.pin_members(group).await {
+                Err(DomainError::Invalid(_)) => return Ok(false),
+                pinned => pinned?,
+            }
+        }
+        let expand = |list: &str| lists::expand(list, &self.selection.groups).map_err(DomainError::Invalid);
+        let permitted = HashSet::<String>::from_iter(expand(outer)?);
+        let added = HostItem::split(list).filter_map(|item| match item {
+            HostItem::Included(selector) if !HostItem::split(outer).any(|own| own == item) => {
+                Some(selector.to_string())
+            }
+            _ => None,
+        });
+        let added = expand(&Vec::from_iter(added).join(","))?;
+        Ok(expand(list)?.iter().chain(&added).all(|item| permitted.contains(item)))
+    }
+
+    /// Like [`Self::resolve`], but neither the execution's team nor the earlier work of its run counts.
+    pub async fn resolve_lent(
+        &mut self,
+        list: &str,
+        users: &BTreeSet<OwnedPrincipal>,
+        choosers: &Choosers,
+    ) -> Result<ResolvedList> {
+        self.is_lent = true;
+        let resolved = self.resolve(list, users, choosers).await;
+        self.is_lent = false;
+        resolved
+    }
+
+    async fn require_use(&self, users: &BTreeSet<OwnedPrincipal>, host: &Host) -> Result<()> {
+        match self.is_lent {
+            true => checks::require_use_by(self.services, users, host).await,
+            false => checks::require_use(self.services, self.execution, users, host).await,
+        }
     }
 
     /// Adds the hosts of a list to the selection.
@@ -89,7 +133,7 @@ impl<'a> Resolver<'a> {
                 "Host \"{name}\" isn't registered. `st2 host list` shows the hosts."
             )));
         }
-        let accepted = if choosers.is_empty() { HashSet::new() } else { self.accepted() };
+        let accepted = if choosers.is_empty() || self.is_lent { HashSet::new() } else { self.accepted() };
         let mut resolved = ResolvedList { items: Vec::new(), hosts: Vec::new(), has_accepted_hosts: false };
         for item in wanted {
             if let Some(name) = Selector::host_in(&item) {
@@ -113,18 +157,19 @@ impl<'a> Resolver<'a> {
     fn accepted(&self) -> HashSet<String> {
         let has_choosers = self.execution.marks.as_ref().is_some_and(|marks| marks.has_limited_chooser());
         let lists = self.above.iter().flat_map(|selection| selection.lists.values());
-        let chosen = lists.filter(|list| has_choosers && !list.is_fixed).flat_map(HostList::registered);
+        let chosen = lists.filter(|list| has_choosers && !list.is_fixed && !list.is_lent);
+        let chosen = chosen.flat_map(HostList::registered);
         chosen.filter(|name| self.known.contains_key(*name)).map(str::to_owned).collect()
     }
 
     /// Fails unless the choosers may use a host. Returns `true` if the check was skipped, because a cleanup returns to
     /// a host that its run has used.
     async fn check_choosers(&mut self, host: &Host, choosers: &Choosers) -> Result<bool> {
-        if self.earlier.have_used(&host.name).await? {
+        if !self.is_lent && self.earlier.have_used(&host.name).await? {
             return Ok(true);
         }
         for (user, is_computed) in choosers {
-            match checks::require_use(self.services, self.execution, &[user.clone()].into(), host).await {
+            match self.require_use(&[user.clone()].into(), host).await {
                 Err(DomainError::Forbidden(Denial::Host { user, host })) if *is_computed => {
                     return Err(Denial::ComputedHost { user, host }.into());
                 }
@@ -169,7 +214,7 @@ impl<'a> Resolver<'a> {
             self.selection.skipped.insert(name.to_owned(), "deleted".to_owned());
             return Ok(None);
         };
-        checks::require_use(self.services, self.execution, users, &host).await?;
+        self.require_use(users, &host).await?;
         let is_used = self.earlier.have_used(name).await?;
         // A workflow passes the members of its groups on by name.
         let is_optional =

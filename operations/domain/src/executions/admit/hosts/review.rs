@@ -84,7 +84,10 @@ async fn review_selection(
         for name in Vec::from_iter(list.registered()) {
             let host =
                 current.get(name).ok_or_else(|| DomainError::Invalid(format!("Host \"{name}\" was deleted.")))?;
-            checks::require_use(services, execution, &list.users, host).await?;
+            match list.is_lent {
+                true => checks::require_use_by(services, &list.users, host).await?,
+                false => checks::require_use(services, execution, &list.users, host).await?,
+            }
             let Some(selected) = selection.hosts.get_mut(name) else { continue };
             selected.login.clone_from(&host.login);
             match host.maintenance_at(services.now()) {
