@@ -15,6 +15,11 @@
 - gates: [DURABLE_SCRIPTS]
   feature: "[Scripts that outlive their node](../guides/durable-scripts.md)"
   until: Steps and commands with `durable` end with their node.
+- gates: [HOST_POLICIES]
+  feature: "[Approvals and windows on hosts](../reference/policies.md#protect-hosts)"
+  until: >-
+    Such a policy is refused. **Older nodes ignore one that is already stored.** Upgraded nodes apply a stored window, and refuse
+    the runs that a stored approval covers.
 - gates: [RESTARTS]
   feature: "[Re-runs after a rollback](../guides/workflows.md#re-run-after-a-rollback)"
   until: "`restart` is refused, and older nodes keep the successes without asking. Re-run the whole workflow instead."

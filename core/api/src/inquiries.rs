@@ -50,6 +50,9 @@ pub struct Inquiry {
     /// For an approval: the person who asked, or else the user whom the work runs as.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested_by: Option<String>,
+    /// For the approval of a policy on hosts: all hosts that it is about.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub protection: Option<crate::executions::HostProtection>,
 }
 
 /// The subject of an approval, and the decision once there is one. The execution's result has the same members.

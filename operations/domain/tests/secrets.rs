@@ -35,7 +35,7 @@ impl ClusterNodes for Nodes {
     }
 
     fn supports(&self, feature: Feature) -> bool {
-        let newer = [Feature::PROTECTED_SECRETS, Feature::WAITS, Feature::ABANDONED_RETRIES];
+        let newer = [Feature::PROTECTED_SECRETS, Feature::WAITS, Feature::ABANDONED_RETRIES, Feature::HOST_POLICIES];
         !newer.contains(&feature) || self.0.load(Ordering::SeqCst)
     }
 }

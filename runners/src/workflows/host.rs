@@ -120,7 +120,7 @@ impl NodeHost {
         };
         // If the workflow was stopped meanwhile, its children may have been read before this one was stored. A plain
         // action may still run, but not wait for a policy first.
-        let has_policies = !self.services.catalog.policies_of(&order.action).await.map_err(failed)?.is_empty();
+        let has_policies = self.services.catalog.may_have_policies(&order.action).await.map_err(failed)?;
         let can_last = |launched: &Execution| {
             launched.action_is_workflow || launched.delay.is_some() || launched.wait.is_some() || has_policies
         };

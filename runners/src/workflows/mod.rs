@@ -15,6 +15,7 @@ mod obstacle;
 mod origins;
 mod parents;
 mod past_values;
+mod planned_hosts;
 mod reconcile;
 mod rerun;
 mod rerun_checks;
@@ -261,6 +262,13 @@ impl domain::executions::run::workflows::WorkflowService for Workflows {
             self.preview(&rerun, "", &mut preview).await?;
         }
         Ok(preview)
+    }
+
+    async fn planned_hosts(
+        &self,
+        workflow: &Execution,
+    ) -> Result<Vec<domain::executions::run::workflows::PlannedHosts>, DomainError> {
+        self.find_planned_hosts(workflow).await
     }
 
     async fn delete_state(&self, execution: &Execution) -> Result<bool, DomainError> {

@@ -36,6 +36,9 @@ pub struct Wait {
     pub window: Option<String>,
     /// The concurrency policies whose permits the execution waits for.
     pub policies: Vec<PolicyWait>,
+    /// The approvals of protected hosts for which the execution, or a task of its run, waits.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub protections: Vec<super::HostProtection>,
 }
 
 /// The thing that an execution waits for, or from `no_majority` on the outage that holds it up.

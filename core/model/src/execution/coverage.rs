@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::host::protection::ProtectedHosts;
 use crate::resource::id::Id;
 
 /// Set for approvals, and for the work that follows them.
@@ -21,6 +22,10 @@ pub struct Coverage {
     pub accepted: BTreeSet<Id>,
     /// For an approval that asks about changes: their digests.
     pub renews: BTreeSet<Id>,
+    /// For an approval of a policy on hosts: what it asks about. For the outermost execution of a run: those that were
+    /// given.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub protected: Vec<ProtectedHosts>,
 }
 
 /// An approval that was given.

@@ -2,6 +2,7 @@
 
 pub mod login_test;
 pub mod plain;
+pub mod protection;
 pub mod selection;
 pub mod selector;
 pub mod ssh_key;

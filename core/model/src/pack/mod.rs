@@ -176,7 +176,7 @@ resource!(PackRevision: "pack_revisions", |revision| { pack: Text, replaced_at: 
     index(&["pack", "replaced_at"]),
 ]);
 
-/// A policy on an action.
+/// A policy on an action, or on hosts.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Policy {
@@ -189,7 +189,8 @@ pub struct Policy {
     pub description: Option<String>,
     #[serde(default = "yes")]
     pub enabled: bool,
-    /// Ref of the action, which need not exist. For a window, it may be the start of refs followed by `*`.
+    /// Ref of the action, which need not exist. For a window, it may be the start of refs followed by `*`. An approval or
+    /// a window may instead name `group:NAME` or `host:NAME`.
     pub resource_ref: String,
     pub policy_type: String,
     #[serde(default)]
@@ -199,7 +200,12 @@ pub struct Policy {
 }
 
 impl Policy {
+    pub const APPROVAL: &str = "action.approval";
     pub const WINDOW: &str = "action.window";
+
+    pub fn is_approval(&self) -> bool {
+        self.policy_type == Self::APPROVAL
+    }
 
     pub fn is_window(&self) -> bool {
         self.policy_type == Self::WINDOW

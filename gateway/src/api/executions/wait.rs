@@ -5,6 +5,7 @@ use std::collections::hash_map::Entry;
 
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
+use domain::executions::admit::hosts::protection;
 use domain::executions::control::{pause, restore_pause};
 use domain::executions::pools;
 use domain::executions::record::unfinished;
@@ -110,6 +111,8 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         let closed = closed.or(kept).or_else(|| policies.iter().filter(is_foreign).find_map(describe_lock));
         let inquiry = pause::find_awaited(ctx.services(), execution).await?;
         let inquiry = inquiry.or(execution.awaited_approvals.first().copied().filter(|_| is_active(execution)));
+        let protections = protection::awaited(ctx.services(), execution).await?;
+        let inquiry = inquiry.or(protections.first().map(|(approval, _)| *approval));
         if inquiry.is_some() && execution.pause.is_none() {
             reason = Some(WaitReason::Response);
         }
@@ -155,6 +158,7 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
             paused_by: paused_by.cloned(),
             window: window.map(|wait| wait.policy.clone()),
             policies,
+            protections: protections.into_iter().map(|(_, protection)| protection).collect(),
         });
     }
     Ok(found)

@@ -87,6 +87,7 @@ impl Feature {
     pub const ABANDONED_RETRIES: Self = Self { name: "Retrying abandoned executions", since: 11 };
     pub const DURABLE_SCRIPTS: Self = Self { name: "Scripts that outlive their node", since: 11 };
     pub const LASTING_HOST_LOCKS: Self = Self { name: "Locks that outlast their runs, and turns of tasks", since: 11 };
+    pub const HOST_POLICIES: Self = Self { name: "Policies on hosts and groups", since: 11 };
     pub const RESTARTS: Self = Self { name: "Starting items again after a rollback", since: 11 };
     pub const MARKS: Self = Self { name: "The marks of callers' values", since: 11 };
     pub const SPARSE_RESULTS: Self = Self { name: "Single results of a loop in nested lists", since: 11 };

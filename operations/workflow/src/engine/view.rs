@@ -4,6 +4,7 @@ pub mod edited_task;
 mod item_lists;
 pub mod loop_items;
 pub mod outline;
+pub mod planned_inputs;
 pub mod step_edits;
 
 use std::collections::{BTreeMap, BTreeSet};

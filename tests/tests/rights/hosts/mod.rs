@@ -9,6 +9,7 @@ mod login_tests;
 mod openssh_10;
 mod origins;
 mod outcomes;
+mod protection;
 mod rerun_edits;
 mod reruns;
 mod results;

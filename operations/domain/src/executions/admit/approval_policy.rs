@@ -15,6 +15,7 @@ use serde_json::Value;
 use super::changes::can_quote_settings;
 use super::{AdmittedExecution, ExecutionRequest, Origin, awaited_approvals, inquiry_settings};
 use crate::executions::basis::baseline::pack_of;
+use crate::executions::record::draft;
 use crate::executions::record::mask::ExecutionMask;
 use crate::executions::record::secrets::ExecutionSecrets;
 use crate::executions::show::view;
@@ -24,7 +25,7 @@ use crate::rendering::pack_config::masked_settings;
 use crate::services::catalog::Plan;
 use crate::{Result, Services};
 
-pub const POLICY: &str = "action.approval";
+pub const POLICY: &str = Policy::APPROVAL;
 
 /// The parameter that names the rules whose ticks need no approval.
 pub(super) const EXEMPT_SCHEDULES: &str = "exempt_schedules";
@@ -44,10 +45,15 @@ pub(super) async fn find(services: &Services, action: &str) -> Result<Option<Arc
 /// Returns the policy of an execution's action, unless the execution is the tick of an exempt schedule.
 pub(super) async fn guarding(services: &Services, execution: &Execution) -> Result<Option<Arc<Policy>>> {
     let Some(policy) = find(services, &execution.action).await? else { return Ok(None) };
+    Ok((!is_exempt_tick(services, &policy, execution).await?).then_some(policy))
+}
+
+/// Returns `true` if the timer of a schedule that the policy exempts has started the execution.
+pub(super) async fn is_exempt_tick(services: &Services, policy: &Policy, execution: &Execution) -> Result<bool> {
     let exempt = model::texts(policy.parameters.get(EXEMPT_SCHEDULES));
     match execution.cause.as_deref().filter(|cause| execution.parent.is_none() && exempt.contains(&cause.rule_ref)) {
-        Some(cause) if Box::pin(is_tick(services, cause)).await? => Ok(None),
-        _ => Ok(Some(policy)),
+        Some(cause) => Box::pin(is_tick(services, cause)).await,
+        None => Ok(false),
     }
 }
 
@@ -69,6 +75,22 @@ pub(super) fn approval_id(guarded: Id) -> Id {
     Id::derive("policy-approval", guarded.time(), &[&guarded.to_string()])
 }
 
+/// The parts of a question that depend on the policy's target.
+pub(super) struct Subject {
+    /// Id of the approval.
+    pub id: Id,
+    /// Follows the action in the default title.
+    pub title: &'static str,
+    /// Precede the description of the execution.
+    pub lines: Vec<String>,
+}
+
+impl Subject {
+    pub fn action(guarded: &Execution) -> Self {
+        Self { id: approval_id(guarded.id), title: "", lines: Vec::new() }
+    }
+}
+
 /// Puts the policy's approval in front of a new execution. `continuation` is that of the re-run which it is or belongs to.
 pub(super) async fn add_approval(
     services: &Services,
@@ -78,7 +100,8 @@ pub(super) async fn add_approval(
     continuation: Option<Box<Continuation>>,
 ) -> Result<()> {
     let snapshots = admitted.snapshots.first_chunk().cloned();
-    let approval = question(services, policy, &admitted.execution, fixed, snapshots, continuation).await?;
+    let subject = Subject::action(&admitted.execution);
+    let approval = question(services, policy, &admitted.execution, fixed, snapshots, continuation, subject).await?;
     admitted.execution.policy_approval = Some(approval.execution.id);
     awaited_approvals::add(services, admitted, approval)
 }
@@ -91,7 +114,13 @@ pub(super) async fn question(
     fixed: FixedSettings,
     snapshots: Option<[Arc<ResourceSnapshot>; 2]>,
     continuation: Option<Box<Continuation>>,
+    Subject { id, title: place, mut lines }: Subject,
 ) -> Result<AdmittedExecution> {
+    // Before its start, only a draft has authors. Its snapshot may not be stored yet.
+    let is_draft = match guarded.attempt {
+        0 => !guarded.authors.is_empty(),
+        _ => draft::definition(services, guarded).await?.is_some(),
+    };
     let snapshots = match snapshots {
         Some(snapshots) => snapshots,
         None => {
@@ -100,18 +129,19 @@ pub(super) async fn question(
         }
     };
     let title = match snapshots[0].body["title"].as_str().filter(|title| !title.trim().is_empty()) {
-        Some(title) => format!("Run {title:.MAX_ACTION_TITLE_CHARS$} ({})?", guarded.action),
-        None => format!("Run {}?", guarded.action),
+        Some(title) => format!("Run {title:.MAX_ACTION_TITLE_CHARS$} ({}){place}?", guarded.action),
+        None => format!("Run {}{place}?", guarded.action),
     };
     let shown = shown_parameters(services, guarded, &fixed, snapshots).await?;
     let mut parameters = policy.parameters.clone();
-    parameters.retain(|name, value| name != EXEMPT_SCHEDULES && !value.is_null());
+    parameters.retain(|name, value| name != EXEMPT_SCHEDULES && name != Policy::EXEMPT && !value.is_null());
     parameters.entry("title").or_insert_with(|| title.into());
     let introduction = parameters.get("details").and_then(Value::as_str).unwrap_or_default();
-    let details = format!("{introduction}\n\n{}", describe(services, policy, guarded, shown).join("\n"));
+    lines.extend(describe(services, policy, guarded, is_draft, shown));
+    let details = format!("{introduction}\n\n{}", lines.join("\n"));
     parameters.insert("details".to_owned(), details.trim().into());
     let request = ExecutionRequest { settings: fixed, ..request(services, guarded, parameters, continuation)? };
-    awaited_approvals::prepare_with_baseline(services, guarded, approval_id(guarded.id), request).await
+    awaited_approvals::prepare_with_baseline(services, guarded, id, request).await
 }
 
 /// Returns the request for `core.approve` on behalf of an execution.
@@ -138,7 +168,13 @@ pub(super) fn request(
 }
 
 /// Returns the lines that say what the approval covers.
-fn describe(services: &Services, policy: &Policy, execution: &Execution, parameters: Object) -> Vec<String> {
+fn describe(
+    services: &Services,
+    policy: &Policy,
+    execution: &Execution,
+    is_draft: bool,
+    parameters: Object,
+) -> Vec<String> {
     let mut lines = vec![format!("Action: {}", execution.action), format!("Policy: {}", policy.reference)];
     let revision = execution.pinned.as_ref().and_then(|pinned| pinned.packs.get(pack_of(execution)));
     lines.extend(revision.map(|revision| format!("Revision: {revision}")));
@@ -150,8 +186,7 @@ fn describe(services: &Services, policy: &Policy, execution: &Execution, paramet
     lines.extend(execution.delay.map(|_| format!("Not before: {}", execution.ready_at())));
     let reason = execution.context.window_override().and_then(|decision| decision.reason.as_deref());
     lines.extend(reason.map(|reason| format!("Overrides windows: {}", Value::from(reason))));
-    // Before its start, only a draft has authors.
-    if !execution.authors.is_empty() {
+    if is_draft {
         lines.push("It runs a draft instead of the saved workflow.".to_owned());
     }
     if let Some(link) = execution.context.server.rerun.get().filter(|_| execution.continued().is_some()) {

@@ -1,11 +1,12 @@
 //! Approvals in front of an execution, which is `delayed` until all are approved or one isn't. They are its children, or
-//! [renewals](super::renewal) that belong to a workflow above it.
+//! belong to a workflow above it: [renewals](super::renewal), and those of [protected hosts](super::hosts::protection).
 
 use bus::Queue;
 use model::execution::context::Field;
 use model::{Execution, ExecutionContext, Id, Resource as _, Status, Timestamp};
-use store::{Condition, StoreExt};
+use store::{Condition, Query, StoreExt};
 
+use super::hosts::protection::question::subject;
 use super::prepare::prepare;
 use super::{AdmittedExecution, ExecutionRequest};
 use crate::executions::basis::baseline;
@@ -95,15 +96,13 @@ fn unless_deleted(error: DomainError) -> Result<()> {
 pub(crate) async fn on_completed(services: &Services, execution: &Execution) -> Result<()> {
     let mut approvals = execution.continuation.as_ref().map(|known| known.approvals.clone()).unwrap_or_default();
     approvals.extend(execution.policy_approval);
-    if execution.consents().iter().any(|consent| consent.holder == execution.id) {
-        let renewals = unfinished::with_status(unfinished::statuses())
-            .and(Condition::Eq("parent", execution.id.into()))
-            .and(Condition::Eq("runner", approval::RUNNER.into()))
-            .and(Condition::Absent("workflow_execution"));
-        approvals.extend(services.store.ids(Execution::COLLECTION, &renewals).await?);
+    let may_protect_hosts = execution.parent.is_none() && execution.coverage.is_some();
+    if may_protect_hosts || execution.consents().iter().any(|consent| consent.holder == execution.id) {
+        let open = guards(execution.id, unfinished::with_status(unfinished::statuses()));
+        approvals.extend(services.store.ids(Execution::COLLECTION, &open).await?);
     }
-    if execution.workflow_execution.is_some() && !execution.consents().is_empty() {
-        approvals.extend(Box::pin(obsolete_renewal(services, execution)).await?);
+    if execution.workflow_execution.is_some() && !execution.awaited_approvals.is_empty() {
+        approvals.extend(Box::pin(obsolete_question(services, execution)).await?);
     }
     for id in approvals {
         let user = execution.context.cancelled_by.as_deref().unwrap_or(&services.settings.system_user);
@@ -115,20 +114,33 @@ pub(crate) async fn on_completed(services: &Services, execution: &Execution) -> 
     }
 }
 
-/// Returns the renewal for which a task waited when it ended, if that can't be decided because of a cancellation.
-async fn obsolete_renewal(services: &Services, task: &Execution) -> Result<Option<Id>> {
+/// Narrows a query to the approvals below an execution that aren't its tasks.
+pub(super) fn guards(holder: Id, query: Query) -> Query {
+    query
+        .and(Condition::Eq("parent", holder.into()))
+        .and(Condition::Eq("runner", approval::RUNNER.into()))
+        .and(Condition::Absent("workflow_execution"))
+}
+
+/// Returns the shared approval for which a task waited when it ended, if that can't be decided because of a cancellation.
+async fn obsolete_question(services: &Services, task: &Execution) -> Result<Option<Id>> {
     let Some(&id) = task.awaited_approvals.last() else { return Ok(None) };
     let Some(approval) = services.store.read::<Execution>(id).await? else { return Ok(None) };
-    Ok((is_renewal(&approval) && is_below_stopped_workflow(services, &approval).await?).then_some(id))
+    Ok((is_shared(&approval) && is_below_stopped_workflow(services, &approval).await?).then_some(id))
 }
 
 fn is_renewal(approval: &Execution) -> bool {
     approval.coverage.as_ref().is_some_and(|coverage| !coverage.renews.is_empty())
 }
 
+/// Returns `true` for an approval for which several tasks may wait.
+fn is_shared(approval: &Execution) -> bool {
+    is_renewal(approval) || subject(approval).is_some()
+}
+
 async fn release_all(services: &Services, guarded: Id, approval: &Execution) -> Result<()> {
     let (refusal, mut affected) = (refusal(services, approval).await?, vec![guarded]);
-    if is_renewal(approval) {
+    if is_shared(approval) {
         // The tasks are canceled with their workflow, and must not count as failed.
         if approval.status == Status::Canceled && is_below_stopped_workflow(services, approval).await? {
             return Ok(());
@@ -138,9 +150,11 @@ async fn release_all(services: &Services, guarded: Id, approval: &Execution) -> 
         let before = budget::Budget::mark();
         while let Some(mut page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
             page.retain(|task| {
-                task.id != guarded
-                    && !is_renewal(task)
-                    && task.consents().iter().any(|consent| consent.holder == guarded)
+                let may_wait = match subject(approval) {
+                    Some(_) => task.status.is_unclaimed() && task.parent.is_some(),
+                    None => task.consents().iter().any(|consent| consent.holder == guarded),
+                };
+                task.id != guarded && !is_shared(task) && may_wait
             });
             affected.extend(page.iter().map(|task| task.id));
             before.refund();
@@ -158,6 +172,8 @@ async fn release(services: &Services, guarded: Id, approval: &Execution, refusal
     let guarded = update(services, guarded, |guarded, now| {
         // A nested workflow passes the approver on to its later tasks.
         let is_covered = guarded.status.is_unclaimed() || guarded.action_is_workflow;
+        // A task gets the approver of protected hosts with the consent, if it needs that.
+        let is_covered = is_covered && subject(approval).is_none();
         let has_new_approver = is_covered && guarded.add_approvers(approval::approver(approval).as_slice());
         if guarded.status.is_completed() || !guarded.awaited_approvals.contains(&approval.id) {
             // The new revision keeps it from beginning to wait for an approval that it has just seen open.
@@ -165,7 +181,7 @@ async fn release(services: &Services, guarded: Id, approval: &Execution, refusal
         }
         match refusal {
             None => guarded.awaited_approvals.retain(|id| *id != approval.id),
-            Some(reason) if guarded.policy_approval.is_some() || is_renewal(approval) => fail(guarded, reason, now)?,
+            Some(reason) if guarded.policy_approval.is_some() || is_shared(approval) => fail(guarded, reason, now)?,
             // The runner of a re-run reports the refusal.
             Some(_) => guarded.awaited_approvals.clear(),
         }

@@ -102,7 +102,8 @@ pub(crate) async fn record(services: &Services, approval: &Execution) -> Result<
     let is_given = approval.status == Status::Succeeded && inquiry::is_inquiry(approval);
     let Some(subject) = approval.coverage.as_deref().filter(|_| is_given) else { return Ok(()) };
     let asked = Box::pin(inquiry::read(services, approval)).await?;
-    let is_by_policy = approval.parent.map(approval_policy::approval_id) == Some(approval.id);
+    let protected = super::hosts::protection::question::subject(approval);
+    let is_by_policy = protected.is_some() || approval.parent.map(approval_policy::approval_id) == Some(approval.id);
     let (mut next, mut innermost) = (approval.parent, None);
     for _ in 0..=approval.depth {
         let Some(id) = next else { break };
@@ -125,6 +126,14 @@ pub(crate) async fn record(services: &Services, approval: &Execution) -> Result<
             let has_new_approver = holder.add_approvers(approval::approver(approval).as_slice());
             let coverage = holder.coverage.get_or_insert_default();
             let known = coverage.consents.len() + coverage.accepted.len();
+            if let Some(hosts) = protected {
+                let is_new = !coverage.protected.contains(hosts);
+                if is_new {
+                    coverage.protected.push(hosts.clone());
+                    coverage.consents.extend(consent.filter(|new| !coverage.consents.contains(new)));
+                }
+                return Ok(has_new_approver || is_new);
+            }
             if let Some(new) = consent.filter(|_| coverage.consents.len() < MAX_CONSENTS)
                 && !coverage.consents.iter().any(|old| Consent { approval: new.approval, ..*old } == new)
             {

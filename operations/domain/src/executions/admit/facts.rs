@@ -37,6 +37,7 @@ pub(crate) async fn standing(services: &Services, basis: &Basis<'_>, execution: 
 pub(crate) async fn add_approvals(services: &Services, execution: &Execution, facts: &mut Facts) -> Result<()> {
     if execution.status.is_unclaimed() && execution.awaited_approvals.is_empty() && !kinds::is_guard(execution) {
         facts.approval_policy = approval_policy::guarding(services, execution).await?;
+        facts.protections = super::hosts::protection::before_start(services, execution, services.now()).await?;
         if !execution.consents().is_empty() {
             facts.drift = Box::pin(changes::since_consents(services, execution)).await?;
         }

@@ -21,7 +21,7 @@
 //! The parts that users whom roles limit have chosen are [marked](marking). The parts of those who may only run an action
 //! [stay values](values).
 //!
-//! Selectors become lists of registered [`hosts`].
+//! Selectors become lists of registered [`hosts`], which policies may [protect](hosts::protection).
 //!
 //! Each kind has its own scope of [files](input_files) that it may name.
 //!
@@ -149,7 +149,10 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
             {
                 Box::pin(approval_policy::add_approval(services, &policy, &mut admitted, fixed, continuation)).await?;
             }
-            window::admit(services, &mut admitted.execution).await?;
+            // The scheduler lets a task ask before it waits for its window.
+            if !hosts::protection::admit(services, &mut admitted).await? {
+                window::admit(services, &mut admitted.execution).await?;
+            }
         }
         Ok(admitted)
     })
@@ -173,6 +176,7 @@ pub fn require_support(services: &Services, action: &model::Action) -> Result<()
 /// Fails if some node of the cluster would admit work without regard to a policy.
 pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
     match policy.policy_type.as_str() {
+        _ if policy.host_target().is_some() => services.require(Feature::HOST_POLICIES),
         _ if policy.has_pattern() => services.require(Feature::SHARED_WINDOWS),
         approval_policy::POLICY if policy.parameters.contains_key(approval_policy::EXEMPT_SCHEDULES) => {
             services.require(Feature::EXEMPT_SCHEDULES)

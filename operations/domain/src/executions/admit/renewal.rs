@@ -12,6 +12,7 @@ use model::execution::coverage::Consent;
 use model::{Execution, Id, Object, Status};
 use store::{Batch, StoreExt};
 
+use super::hosts::protection::question::{self as protected, Next};
 use super::{AdmittedExecution, ExecutionRequest, approval_policy, awaited_approvals, consents, facts, repeat, submit};
 use crate::executions::StoredExecution;
 use crate::executions::basis::decision::{Changes, Facts, Question, Verdict, decide};
@@ -51,31 +52,48 @@ pub(crate) async fn review(services: &Services, id: Id) -> Result<()> {
 async fn ask(services: &Services, execution: StoredExecution) -> Result<StoredExecution> {
     let mut facts = Facts::default();
     facts::add_approvals(services, &execution, &mut facts).await?;
-    let (question, is_by_policy) = match decide(&Basis::of(services, &execution).await?, facts) {
+    let mut is_by_policy = false;
+    let question = match decide(&Basis::of(services, &execution).await?, facts) {
         Verdict::Start | Verdict::Wait | Verdict::Reselect(_) | Verdict::Refuse(_) => return Ok(execution),
-        Verdict::Ask(Question::Policy(policy)) => (
-            approval_policy::question(
-                services,
-                &policy,
-                &execution,
-                FixedSettings::default(),
-                None,
-                execution.continuation.clone(),
-            )
-            .await?,
-            true,
-        ),
+        Verdict::Ask(Question::Hosts(lacking)) => {
+            return match Box::pin(protected::ask(services, &execution, lacking)).await? {
+                Next::Consent(changed) => Ok(changed),
+                Next::Wait(approval) => wait(services, &execution, &approval, false).await,
+            };
+        }
+        Verdict::Ask(Question::Policy(policy)) => {
+            is_by_policy = true;
+            let fixed = FixedSettings::default();
+            let subject = approval_policy::Subject::action(&execution);
+            let continuation = execution.continuation.clone();
+            approval_policy::question(services, &policy, &execution, fixed, None, continuation, subject).await?
+        }
         Verdict::Ask(Question::Changes { consent, changes, settings }) => {
             let holder = read(services, consent.holder).await?;
-            (question(services, &execution, &holder, &consent, changes, settings).await?, false)
+            question(services, &execution, &holder, &consent, changes, settings).await?
         }
     };
     let Some(approval) = submit(services, vec![question], Batch::new()).await?.pop() else { return Ok(execution) };
     consents::record(services, &approval).await?;
-    let refusal = awaited_approvals::refusal(services, &approval).await?;
+    wait(services, &execution, &approval, is_by_policy).await
+}
+
+/// Lets an execution wait for an approval that is open, or fails it for one that was refused. `is_by_policy` is set for the
+/// approval of its action's policy.
+async fn wait(
+    services: &Services,
+    execution: &StoredExecution,
+    approval: &Execution,
+    is_by_policy: bool,
+) -> Result<StoredExecution> {
+    let refusal = awaited_approvals::refusal(services, approval).await?;
+    let is_holder = approval.parent == Some(execution.id) && protected::subject(approval).is_some();
     let waiting = change_stored(services, execution.id, None, Some(execution.rev), |execution, now| {
         if is_by_policy {
             execution.policy_approval = Some(approval.id);
+        }
+        if is_holder {
+            protected::add_coverage(execution);
         }
         if approval.status != Status::Succeeded {
             awaited_approvals::begin_wait(execution, approval.id, now)?;

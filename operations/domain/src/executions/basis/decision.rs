@@ -9,6 +9,7 @@ use model::host::selection::HostSelection;
 use model::{Block, Id, Policy};
 
 use super::Basis;
+use super::protection::{Obstacle, ObstacleKind, Protection, obstacles};
 use crate::rendering::fixed_settings::FixedSettings;
 
 /// Sentences without secrets, by a digest of the deciders, the subject and its new value.
@@ -23,6 +24,7 @@ pub struct Facts {
     pub lost_right: Option<String>,
     pub hosts: HostState,
     pub approval_policy: Option<Arc<Policy>>,
+    pub protections: Vec<Protection>,
     /// That of the outermost workflow comes first, because its question serves the most tasks.
     pub drift: Vec<Drift>,
     pub is_window_closed: bool,
@@ -79,6 +81,7 @@ pub enum Verdict {
 #[derive(Debug)]
 pub enum Question {
     Policy(Arc<Policy>),
+    Hosts(Obstacle),
     Changes { consent: Consent, changes: Changes, settings: FixedSettings },
 }
 
@@ -113,8 +116,16 @@ pub fn decide(basis: &Basis<'_>, facts: Facts) -> Verdict {
         HostState::Changed(selection) => return Verdict::Reselect(selection),
         HostState::Unusable(reason) => return Verdict::Refuse(reason),
     }
+    let obstacles = obstacles(basis.purpose, &facts.protections);
+    let obstacle = |kind| obstacles.iter().find(|obstacle| obstacle.kind == kind);
+    if let Some(unused) = obstacle(ObstacleKind::Unused) {
+        return Verdict::Refuse(unused.refusal());
+    }
     if let Some(policy) = facts.approval_policy.filter(|_| !basis.has_policy_approval) {
         return Verdict::Ask(Question::Policy(policy));
+    }
+    if let Some(unapproved) = obstacle(ObstacleKind::Unapproved) {
+        return Verdict::Ask(Question::Hosts(unapproved.clone()));
     }
     for Drift { consent, code, settings, new_settings, accepted } in facts.drift {
         let (mut changes, settings) = if is_cleanup { Default::default() } else { (settings, new_settings) };
@@ -124,7 +135,7 @@ pub fn decide(basis: &Basis<'_>, facts: Facts) -> Verdict {
             return Verdict::Ask(Question::Changes { consent, changes, settings });
         }
     }
-    if facts.is_window_closed { Verdict::Wait } else { Verdict::Start }
+    if facts.is_window_closed || obstacle(ObstacleKind::Closed).is_some() { Verdict::Wait } else { Verdict::Start }
 }
 
 pub(crate) fn describe_block(user: &str, block: Block) -> String {

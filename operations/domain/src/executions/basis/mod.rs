@@ -8,6 +8,7 @@ pub(crate) mod deferred_defaults;
 mod host_use;
 pub mod local_edits;
 mod parameters;
+pub mod protection;
 pub mod purpose;
 pub(crate) mod secret_defaults;
 pub(crate) mod written_hosts;

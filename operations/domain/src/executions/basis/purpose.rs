@@ -21,7 +21,7 @@ pub(crate) async fn of_task(services: &Services, workflow: &Execution, task: &Ex
 }
 
 /// Reads the workflows above an execution only if it has no stored purpose.
-pub(super) async fn of(services: &Services, execution: &Execution) -> Result<Purpose> {
+pub(crate) async fn of(services: &Services, execution: &Execution) -> Result<Purpose> {
     if let Some(stored) = execution.purpose {
         return Ok(stored);
     }

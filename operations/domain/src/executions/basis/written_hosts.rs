@@ -15,11 +15,14 @@ use crate::rendering::fixed_settings::FixedSettings;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Result, Services};
 
+const BASTION: &str = "bastion_host";
+
 #[derive(Debug, Default)]
 pub(crate) struct WrittenHosts {
     /// By the name of the parameter.
     pub lists: BTreeMap<String, WrittenList>,
     port: Option<u16>,
+    bastion: Option<String>,
 }
 
 #[derive(Debug)]
@@ -42,8 +45,9 @@ impl WrittenHosts {
         let given = secrets::parameters(services, execution).unwrap_or_default();
         let own = |name: &str| given.get(name).filter(|value| !value.is_null());
         let default = |name: &str| plan.parameters.get(name)?.get("default");
-        let is_template = |name: &String| own(name).is_none() && default(name).is_some_and(has_template);
-        if let Some(settings) = settings.filter(|_| plan.host_parameters.keys().any(is_template))
+        let is_template = |name: &str| own(name).is_none() && default(name).is_some_and(has_template);
+        let mut names = plan.host_parameters.keys().map(String::as_str).chain([BASTION]);
+        if let Some(settings) = settings.filter(|_| names.any(is_template))
             && let Ok(all) = Box::pin(plan.parameters_with(services, execution, settings)).await?
         {
             return Ok(Self::of_final(plan, &all));
@@ -70,8 +74,9 @@ impl WrittenHosts {
             Some((name.clone(), WrittenList { text, value: value.clone(), marks }))
         };
         let lists = plan.host_parameters.iter().filter_map(list).collect();
-        let port = value("port").filter(|_| plan.action.capabilities().place == model::runner::Place::Ssh);
-        Self { lists, port: port.and_then(|port| u16::try_from(port.as_u64()?).ok()) }
+        let of_ssh = |name| value(name).filter(|_| plan.action.capabilities().place == model::runner::Place::Ssh);
+        let port = of_ssh("port").and_then(|port| u16::try_from(port.as_u64()?).ok());
+        Self { lists, port, bastion: of_ssh(BASTION).and_then(Value::as_str).map(str::to_owned) }
     }
 
     pub async fn of_stored(services: &Services, execution: &Execution) -> Result<Self> {
@@ -88,6 +93,16 @@ impl WrittenHosts {
 
     pub fn plain(&self) -> Vec<PlainHost> {
         self.lists.values().flat_map(|list| self.plain_in(list)).collect()
+    }
+
+    /// Returns the jump host that the parameters name.
+    pub fn bastion(&self) -> Option<PlainHost> {
+        PlainHost::all_in(self.bastion.as_ref()?, self.port).next()
+    }
+
+    /// Returns the parameter `port`, unless it has its default.
+    pub fn other_port(&self) -> Option<u16> {
+        self.port.filter(|port| *port != 22)
     }
 
     pub fn plain_in(&self, list: &WrittenList) -> Vec<PlainHost> {

@@ -49,6 +49,11 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
         Ok(RerunPreview::default())
     }
 
+    /// Returns the hosts of the tasks and items that a running workflow has decided on, as far as they can be foreseen.
+    async fn planned_hosts(&self, _workflow: &Execution) -> Result<Vec<PlannedHosts>> {
+        Ok(Vec::new())
+    }
+
     /// Deletes a part of the stored state of a completed execution's workflow, unless the workflow continues under
     /// another execution. Returns `true` if there is more to delete.
     async fn delete_state(&self, execution: &Execution) -> Result<bool>;
@@ -84,4 +89,13 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
 
     /// Returns the workflow of an execution, with its graph and the times of its tasks; `None` if it has none.
     async fn view(&self, execution: Id) -> Result<Option<WorkflowView>>;
+}
+
+/// The hosts of a task or item that may not be stored yet.
+#[derive(Debug, Clone)]
+pub struct PlannedHosts {
+    /// Ref of its action; empty if that is unknown.
+    pub action: String,
+    /// Selectors and plain addresses, with commas between them.
+    pub list: String,
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use model::runner::{Capabilities, Effect};
 use model::time::window::Window;
-use model::{Execution, NamePattern, Policy, texts};
+use model::{Execution, Policy};
 
 use crate::executions::record::ancestors::{ancestors, cleaning_workflow};
 use crate::executions::record::draft;
@@ -13,8 +13,6 @@ use crate::triggers::ownership::INQUIRY_TRIGGER;
 use crate::triggers::{FAILURE_TRIGGER, LATE_TRIGGER, REDUNDANCY_TRIGGER, REMINDER_TRIGGER, RULE_FAILURE_TRIGGER};
 use crate::{Result, Services};
 
-/// Parameter of a window that lists the actions which its pattern leaves out.
-const EXEMPT: &str = "exempt";
 /// Maximum number of actions in a workflow that only tells people, with those of its child workflows.
 const MAX_ACTIONS: usize = 100;
 
@@ -29,7 +27,7 @@ pub(super) async fn exempts(
         return Ok(true);
     }
     let above = ancestors(services, execution.parent).await?;
-    if above.iter().any(|workflow| is_listed(policy, &workflow.action)) {
+    if above.iter().any(|workflow| policy.exempts(&workflow.action)) {
         return Ok(true);
     }
     // A workflow that could start during the freeze must not get around it with its cleanup.
@@ -74,19 +72,16 @@ pub async fn held_alerts(services: &Services, policy: &Policy) -> Result<Vec<Str
     Ok(held)
 }
 
-fn is_listed(policy: &Policy, action: &str) -> bool {
-    texts(policy.parameters.get(EXEMPT)).iter().any(|pattern| NamePattern::from(pattern.as_str()).matches(action))
-}
-
 fn effect(policy: &Policy, action: &str, runner_type: &str) -> Effect {
-    if is_listed(policy, action) { Effect::Communicates } else { Capabilities::of_action(action, runner_type).effect }
+    if policy.exempts(action) { Effect::Communicates } else { Capabilities::of_action(action, runner_type).effect }
 }
 
 /// Returns `false` for a draft, a re-run from a task, and a run of an earlier revision, whose tasks may be others.
 async fn runs_current_definition(services: &Services, execution: &Execution) -> Result<bool> {
     let pack = execution.action.split('.').next().unwrap_or_default();
     let pinned = execution.pinned.as_ref().and_then(|pinned| pinned.packs.get(pack).copied());
-    let keeps_revision = execution.parent.is_some() || execution.policy_approval.is_some();
+    let keeps_revision =
+        execution.parent.is_some() || execution.policy_approval.is_some() || !execution.consents().is_empty();
     Ok(execution.continued().is_none()
         && (!keeps_revision || pinned == services.catalog.revision(pack).await?)
         && draft::definition(services, execution).await?.is_none())

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use api::executions::HostProtection;
 use api::inquiries::Approval;
 use model::{Execution, Id, Object, ResultValue, Status, Timestamp, Versioned, texts};
 use serde_json::{Number, Value};
@@ -10,6 +11,7 @@ use super::approval;
 use super::approval_events::{remind, reminder_times};
 use super::response_marks;
 use crate::executions::StoredExecution;
+use crate::executions::admit::hosts::protection::question;
 use crate::executions::control::cancel::{cancel_workflows_between, is_below_stopped_workflow, root_of};
 use crate::executions::record::secrets::store_texts;
 use crate::executions::record::update::{advance, require_attempt, set_result, update};
@@ -45,6 +47,7 @@ pub struct Inquiry {
     pub approval: Option<Approval>,
     subject: Option<Id>,
     pub requested_by: Option<String>,
+    protection: Option<HostProtection>,
 }
 
 impl Inquiry {
@@ -59,12 +62,24 @@ impl Inquiry {
             approval: None,
             subject: None,
             requested_by: None,
+            protection: None,
         }
     }
 
     pub fn into_api(self, id: Id) -> api::inquiries::Inquiry {
-        let Self { schema, route, roles, users, given_ttl, approval, subject, requested_by, .. } = self;
-        api::inquiries::Inquiry { id, route, ttl: given_ttl, users, roles, schema, approval, subject, requested_by }
+        let Self { schema, route, roles, users, given_ttl, approval, subject, requested_by, protection, .. } = self;
+        api::inquiries::Inquiry {
+            id,
+            route,
+            ttl: given_ttl,
+            users,
+            roles,
+            schema,
+            approval,
+            subject,
+            requested_by,
+            protection,
+        }
     }
 
     /// Returns the time from which the garbage collector may end an inquiry without a deadline: when more whole minutes
@@ -90,6 +105,7 @@ pub async fn read(services: &Services, execution: &Execution) -> Result<Inquiry>
     Ok(Inquiry {
         schema: approval::response_schema(&approval),
         approval: Some(approval),
+        protection: question::subject(execution).map(HostProtection::from),
         subject: execution.parent, requested_by: approval::requesters(execution).min_by_key(|user| !matches!(model::Principal::parse(user), person @ model::Principal::User(_) if person != services.system_user())).map(str::to_owned),
         ..inquiry
     })

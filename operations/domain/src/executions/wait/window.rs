@@ -1,4 +1,4 @@
-//! The policy `action.window`: an execution starts only while all windows of its action are open.
+//! The policy `action.window`: an execution starts only while all windows of its action and its hosts are open.
 //!
 //! Admission and the scheduler apply it early, so that an execution says when it will start. The claim has the last word,
 //! because anything may have delayed the execution since. Like a held task, an execution that waits for a
@@ -16,6 +16,7 @@ use store::{Condition, Query, StoreExt};
 
 use super::freeze;
 use crate::access::rights;
+use crate::executions::admit::hosts::protection;
 use crate::executions::record::update::{advance, set_result, update};
 use crate::executions::report::follow_up::report_postponed_retry;
 use crate::executions::{NextStep, StoredExecution};
@@ -45,8 +46,7 @@ impl WindowPolicy {
         let reference = policy.reference.clone();
         let window = Window::parse(&policy.parameters)
             .map_err(|error| DomainError::Invalid(format!("Policy {reference} is invalid: {error}")))?;
-        let cancels = policy.parameters.get("action").is_some_and(|action| action == "cancel");
-        Ok(Self { reference, window, cancels })
+        Ok(Self { reference, window, cancels: cancels(policy) })
     }
 
     /// Returns the wait for the next opening; `None` if the window is open at this time.
@@ -56,10 +56,20 @@ impl WindowPolicy {
     }
 }
 
+pub(crate) fn cancels(window: &Policy) -> bool {
+    window.parameters.get("action").is_some_and(|action| action == "cancel")
+}
+
+/// Returns the next opening of a window; `None` if it is open at this time.
+pub(crate) fn closed_until(window: &Policy, time: Timestamp) -> Result<Option<Timestamp>> {
+    Ok(WindowPolicy::parse(window)?.window.closed_until(time))
+}
+
 /// Returns the windows that apply to an execution; none if all are open. A wait starts nothing, and has none.
 async fn windows_of(services: &Services, execution: &Execution) -> Result<Vec<WindowPolicy>> {
     let mut all = Vec::new();
-    for policy in services.catalog.policies_of(&execution.action).await?.iter() {
+    let on_hosts = services.catalog.host_policies().await?;
+    for policy in services.catalog.policies_of(&execution.action).await?.iter().chain(on_hosts.iter()) {
         if policy.is_window() && execution.wait.is_none() {
             all.push((policy.clone(), WindowPolicy::parse(policy)?));
         }
@@ -70,8 +80,17 @@ async fn windows_of(services: &Services, execution: &Execution) -> Result<Vec<Wi
     if all.iter().all(|(_, parsed)| times.iter().all(|time| parsed.window.closed_until(*time).is_none())) {
         return Ok(windows);
     }
+    let on_hosts = Vec::from_iter(on_hosts.iter().filter(|policy| policy.is_window()).cloned());
+    let protecting = Box::pin(protection::windows(services, execution, &on_hosts)).await?;
     for (policy, parsed) in all {
-        if !policy.has_pattern() || !Box::pin(freeze::exempts(services, &policy, &parsed.window, execution)).await? {
+        let applies = match policy.host_target() {
+            Some(_) => protecting.contains(&policy),
+            None if policy.has_pattern() => {
+                !Box::pin(freeze::exempts(services, &policy, &parsed.window, execution)).await?
+            }
+            None => true,
+        };
+        if applies {
             windows.push(parsed);
         }
     }

@@ -12,7 +12,7 @@ use crate::{Result, Services};
 pub async fn follows_executions(services: &Services, rule: &Rule) -> Result<bool> {
     let has_window = matches!(rule.flow.throttle, Some(Throttle::OnceWithin(_)));
     Ok(rule.flow.tracks_executions()
-        || (has_window && !services.catalog.policies_of(&rule.action.reference).await?.is_empty()))
+        || (has_window && services.catalog.may_have_policies(&rule.action.reference).await?))
 }
 
 /// Starts the window of a rule with `missing_for` and without `key`, which fires even if no event ever arrives.

@@ -1,4 +1,4 @@
-//! The policies that apply to an action.
+//! The policies that apply to an action, and those on hosts.
 
 use std::sync::Arc;
 
@@ -15,9 +15,28 @@ impl Catalog {
         Ok(self.caches.content().policies.get(action, load).await?.unwrap_or_default())
     }
 
-    async fn read_policies(&self, action: &str) -> Result<Vec<Arc<Policy>>, StoreError> {
+    /// Returns the enabled approvals and windows whose target is a host or a group.
+    pub async fn host_policies(&self) -> Result<Arc<Vec<Arc<Policy>>>, StoreError> {
+        let load = async {
+            let all = Box::pin(self.all_policies()).await?;
+            let on_hosts = all.iter().filter(|policy| policy.enabled && policy.host_target().is_some());
+            Ok(Some(Arc::new(on_hosts.cloned().collect())))
+        };
+        Ok(self.caches.content().host_policies.get("", load).await?.unwrap_or_default())
+    }
+
+    /// Returns `false` if no policy can apply to an execution of the action, whatever its hosts are.
+    pub async fn may_have_policies(&self, action: &str) -> Result<bool, StoreError> {
+        Ok(!self.policies_of(action).await?.is_empty() || !self.host_policies().await?.is_empty())
+    }
+
+    async fn all_policies(&self) -> Result<Arc<Vec<Arc<Policy>>>, StoreError> {
         let by_name = self.several(Query::all().order(Order::Asc("name")));
-        let all = self.caches.content().all_policies.get("", by_name).await?.unwrap_or_default();
+        Ok(self.caches.content().all_policies.get("", by_name).await?.unwrap_or_default())
+    }
+
+    async fn read_policies(&self, action: &str) -> Result<Vec<Arc<Policy>>, StoreError> {
+        let all = self.all_policies().await?;
         let mut found = Vec::from_iter(all.iter().filter(|policy| policy.covers(action)).cloned());
         // Read last, because the commit that removes policies may come in between.
         if let Some(dropped) = self.one::<DroppedAction>("ref", action).await?

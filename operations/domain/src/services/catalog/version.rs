@@ -47,6 +47,7 @@ pub(super) struct Content {
     pub webhook_settings: Cache<Arc<HashMap<String, Arc<WebhookSettings>>>>,
     pub all_policies: Cache<Arc<Vec<Arc<Policy>>>>,
     pub policies: Cache<Arc<Vec<Arc<Policy>>>>,
+    pub host_policies: Cache<Arc<Vec<Arc<Policy>>>>,
     pub aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
     pub routes: Cache<Arc<Vec<Arc<Route>>>>,
     pub packs: Cache<Arc<Pack>>,

@@ -94,6 +94,18 @@ impl Conductor {
         begun.into_iter().any(|number| !matches!(self.render(number, env), Ok(None)))
     }
 
+    /// Returns the requests of all items of the loops that have begun. A loop that can't be evaluated is left out.
+    pub fn items_under_way(&mut self, env: Env<'_>) -> Vec<ActionRequest> {
+        let program = self.program.clone();
+        let begun = self.state.current_staged().filter(|(_, staged)| staged.items.is_some());
+        let begun = Vec::from_iter(begun.map(|(number, staged)| (*number, staged.id.clone())));
+        let items = |(number, id): (u64, Arc<str>)| {
+            let task = program.definition.tasks.get(&*id)?;
+            self.evaluate_items(number, task, task.with.as_ref()?, env).ok()
+        };
+        begun.into_iter().filter_map(items).flat_map(|rendered| rendered.actions).collect()
+    }
+
     fn request(&mut self, number: u64, env: Env<'_>) -> Result<Option<TaskRequest>> {
         if self.skips(number, env)? {
             let StagedTask { id, route, ctx_in, .. } = self.state.staged[&number].clone();

@@ -76,7 +76,7 @@ impl Conductor {
     /// Returns an item for each host.
     pub(super) fn select_hosts(&self, selectors: &str, env: Env<'_>) -> Result<Arc<[Value]>, EvalError> {
         let message = match env.keys.select_hosts(selectors, self.section().is_some()) {
-            KeyLookup::Value { value, .. } => return Ok(value.split(',').map(Value::from).collect()),
+            KeyLookup::Value { value, .. } => return Ok(value.split_terminator(',').map(Value::from).collect()),
             KeyLookup::Refused(reason) => reason,
             KeyLookup::Absent | KeyLookup::Unknown => "The hosts can't be selected.".to_owned(),
         };

@@ -6,8 +6,10 @@ use std::sync::Arc;
 use model::Execution;
 use model::execution::Purpose;
 use model::host::selection::HostSelection;
+use model::host::selector::Selector;
 
 use super::lending;
+use super::protection;
 use super::resolver::{Choosers, Resolver};
 use crate::access::acting;
 use crate::executions::admit::failed_hosts::require_none_skipped;
@@ -27,12 +29,17 @@ pub async fn select_items(
     let purpose = if is_cleanup || is_in_cleanup(services, workflow).await? { Purpose::Cleanup } else { Purpose::Main };
     let mut resolver = Resolver::new(services, workflow, Some(workflow.id), purpose, HostSelection::default()).await?;
     let authors = BTreeSet::from_iter(workflow.authors.iter().cloned());
-    let items = match resolver.resolve(list, &authors, &Choosers::new()).await {
+    let mut items = match resolver.resolve(list, &authors, &Choosers::new()).await {
         Err(refusal) if lending::may_lift(services, &refusal) && lending::is_in_used_workflow(workflow) => {
             Box::pin(resolver.resolve_lent(list, &authors, &Choosers::new())).await?.items
         }
         own => own?.items,
     };
+    if purpose == Purpose::Cleanup {
+        // They aren't recorded as skipped, because later steps and re-runs would then leave them out too.
+        let unused = Box::pin(protection::unused_items(services, workflow, &items)).await?;
+        items.retain(|item| Selector::host_in(item).is_none_or(|name| !unused.contains(name)));
+    }
     if let Some(rerun) = workflow.continuation.as_ref().filter(|_| purpose != Purpose::Cleanup) {
         require_none_skipped(&resolver.selection, &rerun.failed_hosts)?;
     }

@@ -4,6 +4,7 @@ use expr::params::FinalParameters;
 use model::runner::Place;
 use model::{Execution, Host};
 
+use super::protection::{self, Reach};
 use super::review::review;
 use crate::access::action_token::OPERATOR;
 use crate::executions::basis::Basis;
@@ -23,7 +24,7 @@ pub struct PermittedHosts {
 
 impl PermittedHosts {
     /// Fails unless the attempt may use all hosts that its parameters name. Also fails if one of the hosts is in
-    /// maintenance, or if the attempt lacks a lock that it needs.
+    /// maintenance or protected by a policy, or if the attempt lacks a lock that it needs.
     pub async fn of_attempt(
         services: &Services,
         plan: &Plan,
@@ -45,9 +46,14 @@ impl PermittedHosts {
                     "Host \"{name}\" was deleted. Register it again, with its key."
                 )));
             }
+            if is_followed {
+                let reach = Reach::since_claim(execution, &WrittenHosts::of_final(plan, parameters));
+                Box::pin(protection::require_for_login(services, execution, &reach)).await?;
+            }
             found
         } else {
             let written = WrittenHosts::of_final(plan, parameters);
+            Box::pin(protection::require_for_login(services, execution, &Reach::new(execution, &written))).await?;
             let purpose = Basis::of(services, execution).await?.purpose;
             let reviewed = Box::pin(review(services, purpose, execution, &written)).await?;
             Box::pin(host_locks::require_held(services, execution, &written)).await?;
@@ -64,8 +70,8 @@ impl PermittedHosts {
         Ok(Self { hosts: admitted.collect(), withheld })
     }
 
-    /// Permits the test of a login. A test changes nothing, so it needs no lock. The right to maintain the host is
-    /// enough for it.
+    /// Permits the test of a login. A test changes nothing, so it needs no lock, and no policy on the host applies. The
+    /// right to maintain the host is enough for it.
     pub async fn of_test(services: &Services, execution: &Execution, host: &Host) -> Result<Self> {
         let user = execution.context.principal().unwrap_or(services.system_user());
         if let Some(rights) = services.rbac.rights()

@@ -7,6 +7,7 @@ mod cleanup;
 mod items;
 mod lending;
 mod logins;
+pub mod protection;
 mod resolver;
 mod review;
 

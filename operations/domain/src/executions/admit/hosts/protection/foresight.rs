@@ -1,0 +1,76 @@
+//! The hosts that a run is about to reach besides those of the task that asks. One question covers them all.
+//!
+//! Nothing here grants a login. A host that is missed costs another question.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::{Execution, Policy, Status};
+use store::{Condition, StoreExt};
+
+use super::reach::Reach;
+use super::run::{self, Run};
+use crate::executions::record::kinds;
+use crate::hosts::{self, lists};
+use crate::{Result, Services};
+
+const PAGE_SIZE: u64 = 100;
+
+/// Returns the protected hosts of the loops around a task, and of the tasks of its run that haven't started.
+pub(super) async fn protected_hosts(
+    services: &Services,
+    run: &Run,
+    task: &Execution,
+    policy: &Policy,
+) -> Result<BTreeSet<String>> {
+    if run.above.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+    // The workflows come first, because they forget a launch only after its task is stored.
+    let mut reach = of_workflows(services, run, policy).await?;
+    reach.add(of_waiting_tasks(services, run.root(task), policy).await?);
+    let found = reach.hosts(services).await?.into_values();
+    Ok(found.filter(|host| policy.protects(host)).map(|host| host.name).collect())
+}
+
+async fn of_workflows(services: &Services, run: &Run, policy: &Policy) -> Result<Reach> {
+    let mut reach = Reach::default();
+    let Some(workflows) = services.workflows() else { return Ok(reach) };
+    let mut groups = BTreeMap::new();
+    for selection in run.above.iter().filter_map(|workflow| workflow.selection.as_ref()) {
+        groups.extend(selection.groups.clone());
+    }
+    for workflow in &run.above {
+        for planned in workflows.planned_hosts(workflow).await? {
+            // The admission of the task reports a faulty list.
+            let Ok(named) = lists::groups_in(&planned.list) else { continue };
+            if policy.exempts(&planned.action) {
+                continue;
+            }
+            for group in named {
+                if !groups.contains_key(group) {
+                    groups.insert(group.to_owned(), hosts::in_group(services, group).await?.into_keys().collect());
+                }
+            }
+            reach.add(Reach::of_items(&lists::expand(&planned.list, &groups).unwrap_or_default()));
+        }
+    }
+    Ok(reach)
+}
+
+async fn of_waiting_tasks(services: &Services, root: &Execution, policy: &Policy) -> Result<Reach> {
+    let statuses = Status::NOT_STARTED.iter().map(|status| status.as_str().into()).collect();
+    let query = run::tasks_since(root).and(Condition::In("status", statuses)).limit(PAGE_SIZE);
+    let before = budget::Budget::mark();
+    let mut reach = Reach::default();
+    let mut after = None;
+    while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+        for task in page.iter().filter(|task| !kinds::is_guard(task)) {
+            let run = Run::of(services, task).await?;
+            if run.root(task).id == root.id && !run.is_exempt(services, task, policy).await? {
+                reach.add(Reach::before_start(services, task).await?);
+            }
+        }
+        before.refund();
+    }
+    Ok(reach)
+}

@@ -1,0 +1,44 @@
+//! The work that a workflow has decided on, and for which no execution may exist yet.
+
+use model::{Json, Timestamp};
+use serde_json::Value;
+use workflow_state::limits::MAX_PAGE;
+use workflow_state::{Reader, WorkflowRow};
+
+use crate::engine::storage::{Loader, is_order};
+use crate::engine::{Effect, Result, load_conductor};
+use crate::orquesta::Env;
+
+#[derive(Debug)]
+pub enum Planned {
+    /// The input of a task, or of one of its items. The script of a step has no registered action.
+    Input { action: String, input: Json },
+    /// An item of a step that loops over hosts.
+    Host(String),
+}
+
+/// Returns the launches in the outbox, and the items of the loops that are under way. The input of an item is left out if
+/// it depends on the datastore or on the pack's configuration.
+pub async fn planned(state: &dyn Reader, head: &WorkflowRow, now: Timestamp) -> Result<Vec<Planned>> {
+    let loader = Loader::new(state, head.id);
+    let mut found = Vec::new();
+    for entry in state.outbox(head.id, MAX_PAGE).await?.iter().filter(|entry| is_order(&entry.launch)) {
+        if let Effect::Launch(order) = loader.effect(&entry.launch).await? {
+            found.push(Planned::Input { action: order.action, input: order.input });
+        }
+    }
+    let Some(mut conductor) = load_conductor(state, head).await? else { return Ok(found) };
+    let keys = expr::FetchedKeys::default();
+    let requests = budget::wait::compute(|| conductor.items_under_way(Env { keys: &keys, now })).await;
+    for request in requests {
+        let Value::String(action) = request.action else { continue };
+        found.push(Planned::Input { action, input: request.input });
+    }
+    for staged in conductor.state().staged.values() {
+        let Some(step) = conductor.step(&staged.id) else { continue };
+        let items = staged.item_values.iter().flat_map(|items| items.iter()).filter_map(Value::as_str);
+        let hosts = items.filter(|item| step.has_item_as_host || model::host::selector::has_selector(item));
+        found.extend(hosts.map(|item| Planned::Host(item.to_owned())));
+    }
+    Ok(found)
+}

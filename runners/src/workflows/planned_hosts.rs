@@ -1,0 +1,46 @@
+//! The hosts in the work that a workflow has decided on.
+
+use domain::DomainError;
+use domain::executions::record::hosts::in_parameters;
+use domain::executions::run::workflows::PlannedHosts;
+use domain::secrets::masking::SecretTexts;
+use model::Execution;
+use workflow::engine::view::planned_inputs::{Planned, planned};
+
+use super::{Workflows, workflow_of};
+
+impl Workflows {
+    /// Returns none if the workflow's state can't be read, which only costs further questions.
+    pub(super) async fn find_planned_hosts(&self, workflow: &Execution) -> Result<Vec<PlannedHosts>, DomainError> {
+        let read = async {
+            match self.state.head(workflow_of(workflow)).await? {
+                Some(head) => planned(&*self.state, &head, self.services.now()).await,
+                None => Ok(Vec::new()),
+            }
+        };
+        let all = read.await.unwrap_or_else(|error| {
+            tracing::warn!(execution = %workflow.id, %error, "can't foresee the hosts of the workflow");
+            Vec::new()
+        });
+        let mut found = Vec::new();
+        for one in all {
+            let (action, lists) = match one {
+                Planned::Host(item) => (String::new(), vec![item]),
+                // Admission applies the edits of a re-run, which may name other hosts.
+                Planned::Input { .. } if !workflow.task_input.is_empty() => continue,
+                Planned::Input { action, input } => {
+                    let input = input.to_value();
+                    let plan = self.services.catalog.plan(&action).await?;
+                    let mut lists = plan.map_or_else(Vec::new, |plan| {
+                        in_parameters(&plan, &SecretTexts::default(), |name| input.get(name))
+                    });
+                    // The script of a step names its host under this key.
+                    lists.extend(input["host"].as_str().filter(|_| lists.is_empty()).map(str::to_owned));
+                    (action, lists)
+                }
+            };
+            found.push(PlannedHosts { action, list: lists.join(",") });
+        }
+        Ok(found)
+    }
+}
