@@ -46,7 +46,7 @@ async fn complete_packs(services: &Services) -> Result<()> {
     Ok(())
 }
 
-/// Waits until the data relies on a safeguard, and then raises the store's format.
+/// Raises the store's format whenever the data begins to rely on a safeguard that a further release would ignore.
 async fn keep_older_releases_out(services: &Services) {
     let watched = [
         RbacSwitch::COLLECTION,
@@ -57,16 +57,30 @@ async fn keep_older_releases_out(services: &Services) {
         User::COLLECTION,
     ];
     let mut changes = ContentChanges::new(&*services.bus, &watched.map(|collection| collection.name));
-    loop {
-        // An older node may have joined since.
-        if has_safeguards(services).await.unwrap_or(false) && services.supports(Feature::GUARDED_FORMAT) {
-            match services.store.set_format(Format::Guarded).await {
-                Ok(()) => return,
+    let mut format = Format::Initial;
+    while format < Format::LATEST {
+        if let Ok(needed) = needed_format(services, format).await
+            && needed > format
+        {
+            match services.store.set_format(needed).await {
+                Ok(()) => format = needed,
                 Err(error) => tracing::warn!(%error, "can't raise the store's format yet"),
             }
         }
         let _ = timeout(CHECK_INTERVAL, changes.next()).await;
     }
+}
+
+/// Each feature is checked again, because an older node may have joined since.
+async fn needed_format(services: &Services, current: Format) -> Result<Format> {
+    if services.supports(Feature::HOST_POLICIES) {
+        let policies = services.store.find_all::<Policy>(&Query::all()).await?;
+        if policies.iter().any(|policy| policy.enabled && policy.host_target().is_some()) {
+            return Ok(Format::ProtectedHosts);
+        }
+    }
+    let is_guarded = current == Format::Initial && services.supports(Feature::GUARDED_FORMAT);
+    Ok(if is_guarded && has_safeguards(services).await? { Format::Guarded } else { current })
 }
 
 /// Returns `true` if some older release would let through what the data forbids.

@@ -48,16 +48,18 @@ impl Document {
 
 /// Decides which releases open a store: each refuses a higher number than it knows. New collections, fields and indexes
 /// need no new format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Format {
     /// Every release opens it.
     Initial = 1,
     /// It relies on safeguards that releases before 0.5.0 may ignore.
     Guarded = 2,
+    /// It has policies on hosts, which releases before 0.6.0 ignore.
+    ProtectedHosts = 3,
 }
 
 impl Format {
-    pub const LATEST: Self = Self::Guarded;
+    pub const LATEST: Self = Self::ProtectedHosts;
 }
 
 /// A durable store of documents.
