@@ -26,6 +26,12 @@
 - gates: [ABANDONED_RETRIES]
   feature: "[`retry_on: abandoned`](../reference/policies.md#retry-after-the-loss-of-a-node)"
   until: Such a policy is refused.
+- gates: [SECRET_SCRIPTS]
+  feature: "[Scripts with `secret: true`](../reference/steps.md#secret)"
+  until: A workflow with such a script fails before its first step.
+- gates: [PACK_FILES]
+  feature: "[A pack's file in a step's `files`](../reference/steps.md#files)"
+  until: The step fails without running its script.
 - gates: [SPARSE_RESULTS, COMBINED_NOTICES]
   feature: Smaller inputs of nested steps, and fewer messages for each task's result
   until: Nodes use the earlier formats, which cost more in large rollouts.

@@ -71,9 +71,20 @@ pub async fn read_list(context: &Context, id: &str) -> Result<Vec<ExecutionFile>
 }
 
 async fn list(context: &Context) -> Result<()> {
-    let row = |ExecutionFile { file, kind, execution }| json!({"id": file.id, "name": file.name, "size": file.size, "kind": kind, "execution": execution});
-    let rows: Vec<_> = read_list(context, context.argument("id")?).await?.into_iter().map(row).collect();
-    context.show_list(&rows, &context.columns(&rows, &["id", "name", "size", "kind", "execution"]));
+    let files = read_list(context, context.argument("id")?).await?;
+    let has_secret = files.iter().any(|entry| entry.file.is_secret);
+    let row = |ExecutionFile { file, kind, execution }| {
+        let mut row =
+            json!({"id": file.id, "name": file.name, "size": file.size, "kind": kind, "execution": execution});
+        if has_secret {
+            row["secret"] = file.is_secret.into();
+        }
+        row
+    };
+    let rows: Vec<_> = files.into_iter().map(row).collect();
+    let mut columns = vec!["id", "name", "size", "kind", "execution"];
+    columns.extend(has_secret.then_some("secret"));
+    context.show_list(&rows, &context.columns(&rows, &columns));
     Ok(())
 }
 

@@ -17,6 +17,8 @@ use crate::common::Bed;
 #[derive(Debug, Default)]
 struct Nodes {
     are_upgraded: AtomicBool,
+    /// Set if those that aren't upgraded run release 0.5.0.
+    have_steps: bool,
 }
 
 impl ClusterNodes for Nodes {
@@ -29,7 +31,7 @@ impl ClusterNodes for Nodes {
     }
 
     fn supports(&self, feature: Feature) -> bool {
-        feature.since < 8 || self.are_upgraded.load(Ordering::SeqCst)
+        feature.since < if self.have_steps { 11 } else { 8 } || self.are_upgraded.load(Ordering::SeqCst)
     }
 }
 
@@ -49,6 +51,26 @@ async fn bed_among(nodes: Arc<Nodes>) -> Bed {
         tokio::join!(pool.run(CancellationToken::new()), workflows.run(CancellationToken::new())).0.unwrap();
     }));
     bed
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn secret_scripts_and_pack_files_are_refused_where_they_would_be_misread() {
+    let nodes = Arc::new(Nodes { have_steps: true, ..Nodes::default() });
+    let bed = bed_among(nodes.clone()).await;
+    let pack = bed.directory.path().join("test");
+    std::fs::create_dir_all(pack.join("actions")).unwrap();
+    bed.add_pack("test", &pack).await;
+    bed.add_action("test.flow", "orquesta", "flow.yaml", json!({})).await;
+    for (keys, are_upgraded, expected) in [
+        ("secret: true", false, "Scripts with secret: true can't be used until all nodes"),
+        ("files: {A: pack.yaml}", false, "in the files of a step can't be used until all nodes"),
+        ("secret: true", true, "needs the datastore key"),
+    ] {
+        std::fs::write(pack.join("actions/flow.yaml"), format!("steps: [{{name: a, run: date, {keys}}}]")).unwrap();
+        nodes.are_upgraded.store(are_upgraded, Ordering::SeqCst);
+        let (status, result) = bed.run("test.flow", json!({})).await;
+        assert!(status == Status::Failed && result.to_string().contains(expected), "{keys}: {result}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

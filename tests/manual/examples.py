@@ -35,7 +35,7 @@ WALKTHROUGHS = ["README.md", "docs/getting-started/first-steps.md", "docs/gettin
 # Each recipe creates a pack of its own.
 RECIPES = sorted(str(page.relative_to(ROOT)) for page in ROOT.glob("docs/recipes/*.md"))
 # These recipes log in to the hosts of `fleet.py`.
-FLEET_RECIPES = ["docs/recipes/approve-a-diff.md", "docs/recipes/roll-out-to-a-fleet.md"]
+FLEET_RECIPES = ["docs/recipes/approve-a-diff.md", "docs/recipes/renew-a-certificate.md", "docs/recipes/roll-out-to-a-fleet.md"]
 # Its first mail follows the next full minute, so the other recipes run in the meantime.
 CRONTAB_RECIPE = "docs/recipes/replace-a-crontab.md"
 # The files on these pages are added to a copy of the tutorial's pack.

@@ -116,6 +116,7 @@ def example_errors(page: str, programs: Path) -> Iterator[str]:
     parameters = next(example for example in examples.values() if list(example) == ["parameters"])
     files = {"pack.yaml": {"name": "ops", "description": "Examples.", "version": "1.0.0", "author": "Ana", "edition": 2}}
     files["routes/oncall.yaml"] = dict(ROUTE)
+    files["files/app.conf"] = {}
     for line, example in examples.items():
         if example is not parameters:
             files[f"actions/line_{line}.yaml"] = parameters | example | {"name": f"line_{line}"}

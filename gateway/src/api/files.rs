@@ -97,6 +97,10 @@ impl Handler for GetExecutionFile {
         let link = ctx.services().store.read::<FileLink>(FileLink::derive_id(execution.id, id)).await?;
         let mut link = link.ok_or_else(missing)?.doc;
         file_names::mask(ctx.services(), &execution, std::slice::from_mut(&mut link)).await?;
+        if link.file.is_secret {
+            let fault = format!("The file \"{}\" is secret, so nobody can download it.", link.file.name);
+            return Err(ApiError::new(StatusCode::FORBIDDEN, fault));
+        }
         let file = FileRef { name: link.file.name.replace('*', "_"), ..link.file };
         let services = ctx.gateway.options.services.clone();
         let pieces = stream::iter(file.pieces()).then(move |(piece, _)| {

@@ -78,6 +78,7 @@ async fn shares(ctx: &RequestContext, action: &Action) -> Result<ActionShares> {
     roles.retain(|role| Grants::from_roles([&role.doc]).can_on(Permission::ActionExecute, &target));
     let team = ctx.services().rbac.teams().await?.of_pack(&action.pack).map(|team| team.name.clone());
     let mut warnings = content::lint::reach_warnings(ctx.services(), action, "the users of this action").await?;
+    warnings.extend(content::lint::download_warnings(ctx.services(), action).await?);
     let pack = store.find_first::<Pack>(&Find::eq("ref", action.pack.as_str())).await?;
     let pool = action.pool.clone().or_else(|| pack?.doc.pool);
     if let Some(pool) = pool.filter(|pool| pool != "default" && team.is_none()) {

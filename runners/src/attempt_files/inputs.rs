@@ -6,9 +6,11 @@ use std::path::PathBuf;
 use domain::Services;
 use domain::executions::record::files::{content, links};
 use domain::executions::record::secrets;
+use domain::secrets::masking::MAX_SECRET_BYTES;
 use model::execution::file::{file_values, takes_files};
 use model::runner::{Capabilities, FileSupport};
-use model::{Execution, FileRef, Object};
+use model::{Execution, FileRef, Object, Secret};
+use serde_json::Value;
 use tokio::io::AsyncWriteExt;
 
 use super::directory::{self, Directory, FileOwner};
@@ -23,6 +25,8 @@ pub(super) struct Inputs {
     pub files: Vec<InputFile>,
     /// For a remote action: the name of `directory` in its parameters. It needs no quotes, and occurs nowhere else.
     pub placeholder: Option<String>,
+    /// The content of the secret files that are short texts.
+    pub secret_texts: Vec<Secret>,
 }
 
 /// A copy in the directory that is named after its position.
@@ -31,6 +35,10 @@ pub struct InputFile {
     pub path: PathBuf,
     pub name: String,
     pub size: u64,
+}
+
+pub(super) fn failed(error: impl std::fmt::Display) -> AttemptError {
+    AttemptError(format!("The input files can't be copied to this node: {error}"))
 }
 
 impl Inputs {
@@ -44,34 +52,54 @@ impl Inputs {
     ) -> Result<(Self, Object), AttemptError> {
         let mut parameters = secrets::parameters(services, execution)?.into_owned();
         parameters.retain(|name, _| schemas.get(name).is_some_and(takes_files));
-        let failed = |error: io::Error| AttemptError(format!("The input files can't be copied to this node: {error}"));
-        let (path, mut files) = (directory.path().to_owned(), Vec::new());
-        tokio::task::spawn_blocking(move || directory::create(&path)).await?.map_err(failed)?;
-        let is_remote = Capabilities::of_runner(&execution.runner_type).files == FileSupport::PathOnHost;
-        let placeholder = is_remote.then(|| format!("/{:032x}", rand::random::<u128>()));
+        let mut inputs = Self::create(directory, execution).await?;
         for (name, value) in file_values(schemas, &mut parameters) {
             let missing = || AttemptError(format!("The file for \"{name}\" doesn't belong to this execution."));
             let id = FileRef::id_in(value).ok_or_else(missing)?;
             let file = with_retries(stop, || links::find(services, execution.id, id)).await?.ok_or_else(missing)?;
-            let parent = directory.path().join(files.len().to_string());
-            tokio::fs::create_dir(&parent).await.map_err(failed)?;
-            let path = parent.join(&file.name);
-            let mut copy = tokio::fs::File::create_new(&path).await.map_err(failed)?;
+            let (path, mut copy) = inputs.create_copy(&file.name).await?;
             for (piece, _) in file.pieces() {
                 if stop.reason().is_some() {
                     break;
                 }
-                let bytes = with_retries(stop, || content::read_piece(services, piece)).await?;
+                let bytes = with_retries(stop, || content::read_input_piece(services, &file, piece)).await?;
                 copy.write_all(&bytes).await.map_err(failed)?;
+                if file.is_secret && file.size <= MAX_SECRET_BYTES as u64 {
+                    inputs.secret_texts.extend(String::from_utf8(bytes).map(Secret::new));
+                }
             }
             copy.flush().await.map_err(failed)?;
-            *value = match &placeholder {
-                Some(placeholder) => format!("{placeholder}/{}/{}", files.len(), file.name).into(),
-                None => path.to_string_lossy().into(),
-            };
-            files.push(InputFile { path, name: file.name, size: file.size });
+            *value = inputs.add(InputFile { path, name: file.name, size: file.size });
         }
-        Ok((Self { directory, files, placeholder }, parameters))
+        Ok((inputs, parameters))
+    }
+
+    /// Creates the directory, without any file.
+    pub async fn create(directory: Directory, execution: &Execution) -> Result<Self, AttemptError> {
+        let path = directory.path().to_owned();
+        tokio::task::spawn_blocking(move || directory::create(&path)).await?.map_err(failed)?;
+        let is_remote = Capabilities::of_runner(&execution.runner_type).files == FileSupport::PathOnHost;
+        let placeholder = is_remote.then(|| format!("/{:032x}", rand::random::<u128>()));
+        Ok(Self { directory, files: Vec::new(), placeholder, secret_texts: Vec::new() })
+    }
+
+    /// Creates the next copy, which the caller fills and then [adds](Self::add).
+    pub async fn create_copy(&self, name: &str) -> Result<(PathBuf, tokio::fs::File), AttemptError> {
+        let parent = self.directory.path().join(self.files.len().to_string());
+        tokio::fs::create_dir(&parent).await.map_err(failed)?;
+        let path = parent.join(name);
+        let copy = tokio::fs::File::create_new(&path).await.map_err(failed)?;
+        Ok((path, copy))
+    }
+
+    /// Returns the value of the copy's parameter.
+    pub fn add(&mut self, file: InputFile) -> Value {
+        let value = match &self.placeholder {
+            Some(placeholder) => format!("{placeholder}/{}/{}", self.files.len(), file.name).into(),
+            None => file.path.to_string_lossy().into(),
+        };
+        self.files.push(file);
+        value
     }
 
     /// Hands the copies over. The outermost directory comes last, so that nothing can be replaced meanwhile. Blocks.

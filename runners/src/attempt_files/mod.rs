@@ -3,11 +3,13 @@
 pub(crate) mod directory;
 mod inputs;
 mod outputs;
+mod pack_files;
 
 use std::path::PathBuf;
 
 use domain::Services;
 use domain::executions::record::files::links;
+use domain::secrets::masking::SecretTexts;
 use domain::services::catalog::Plan;
 use model::execution::file::takes_files;
 use model::{Execution, Object};
@@ -56,6 +58,13 @@ impl AttemptFiles {
 
     pub(crate) fn inputs(&self) -> &[InputFile] {
         self.inputs.as_ref().map_or(&[], |inputs| &inputs.files)
+    }
+
+    /// Adds the content of the secret input files, so that it is masked in what the action prints.
+    pub(crate) fn add_secrets_to(&self, secrets: &mut SecretTexts) {
+        for text in self.inputs.iter().flat_map(|inputs| &inputs.secret_texts) {
+            secrets.add_output(text.reveal());
+        }
     }
 
     /// Returns the text that stands for the directory of the input files in a remote action's parameters.

@@ -69,7 +69,10 @@ async fn store_file(run: &Attempt<'_>, name: &str, file: &File, size: u64) -> Re
     let write = || async {
         let mut reader = tokio::fs::File::from_std(file.try_clone().map_err(DomainError::invalid)?);
         reader.rewind().await.map_err(DomainError::invalid)?;
-        content::write(run.services, name, size, None, &mut reader).await
+        match run.action.step_options.secret {
+            Some(_) => content::write_secret(run.services, name, size, &mut reader).await,
+            None => content::write(run.services, name, size, None, &mut reader).await,
+        }
     };
     let stored = with_retries(&run.stop, write).await?;
     with_retries(&run.stop, || links::add_output(run.services, run.execution, &stored)).await?;

@@ -9,6 +9,7 @@ use bus::{Delivery, Job, Queue};
 use domain::cluster::jobs::memory_for;
 use domain::executions::admit::direct_start::Offer;
 use domain::executions::admit::hosts::PermittedHosts;
+use domain::executions::record::secret_results;
 use domain::executions::record::secrets::ExecutionSecrets;
 use domain::executions::run::attempt_secrets::AttemptSecrets;
 use domain::executions::run::finish::finish_with_output;
@@ -376,6 +377,12 @@ pub(super) async fn attempt(
     for given in [&parameters.runner, &parameters.action] {
         secrets.lock().extend(&http_credentials::in_request(&plan, claimed.behavior, given));
     }
+    files.add_secrets_to(&mut secrets.lock());
+    let is_secret = action.step_options.secret.is_some();
+    if is_secret {
+        secret_results::require_encryption(&shared.services)?;
+        secrets.lock().set_encrypts_results();
+    }
     match stop.reason().filter(|_| !claimed.is_under_way_elsewhere()) {
         Some(StopReason::Shutdown) if claimed.adoptable => return Ok(stop.handover().leave(None)),
         Some(reason) => return Ok(AttemptOutcome::new(reason.status(), Value::Null)),
@@ -387,8 +394,9 @@ pub(super) async fn attempt(
             runner.name, action.reference, shared.host.options.hostname
         )));
     };
-    // External secrets are never stored, even if masking is off.
-    let hidden = if shared.services.settings.mask_secrets { secrets } else { &Arc::new(Mutex::new(external.texts())) };
+    // External secrets, and those of secret scripts, are never stored in clear, even if masking is off.
+    let masks_all = shared.services.settings.mask_secrets || secrets.lock().encrypts_results();
+    let hidden = if masks_all { secrets } else { &Arc::new(Mutex::new(external.texts())) };
     let mut run = Attempt {
         host: &shared.host,
         services: &shared.services,
@@ -398,7 +406,7 @@ pub(super) async fn attempt(
         hosts,
         files,
         stop,
-        live: LiveOutput::new(&shared.services, claimed, hidden),
+        live: if is_secret { LiveOutput::none() } else { LiveOutput::new(&shared.services, claimed, hidden) },
         secrets: secrets.clone(),
         external_secrets: external.values(),
     };
@@ -406,6 +414,9 @@ pub(super) async fn attempt(
     run.record_hosts(hosts).await;
     if claimed.status.is_completed() {
         return Box::pin(later_check::ask_hosts(&**runner, &mut run)).await;
+    }
+    if !action.step_options.pack_files.is_empty() && claimed.lost_node().is_none() {
+        Box::pin(run.add_pack_files()).await?;
     }
     record_start(started);
     let ended = match &claimed.external {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use domain::cluster::crash_guard::{Work, guard};
+use domain::executions::record::secret_results;
 use domain::{DomainError, executions};
 use model::execution::context::ServerContext;
 use model::{ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp};
@@ -114,6 +115,10 @@ impl Workflows {
                 "The following tasks in the notify parameter do not exist in the workflow definition: {}.",
                 unknown.join(", ")
             )));
+        }
+        if document.root().get(StepsOrigin::FIELD).is_some_and(|origin| origin["has_secret_scripts"] == true) {
+            Box::pin(secret_results::prepare_workflow(run.services, run.execution)).await?;
+            run.secrets.lock().set_encrypts_results();
         }
         let execution = run.execution;
         let id = execution.workflow_id();

@@ -9,6 +9,7 @@ use domain::datastore::DatastoreCaller;
 use domain::executions::admit::used_settings;
 use domain::executions::control::cancel::cancel_task;
 use domain::executions::control::hold;
+use domain::executions::record::secret_results::{self, Reader};
 use domain::executions::run::workflow_config::{config_for_tasks, has_secrets};
 use domain::executions::show::view;
 use domain::executions::wait::{inquiry, window};
@@ -463,7 +464,8 @@ impl WorkflowHost for NodeHost {
             execution
         } else {
             let max_bytes = self.services.settings.inline_result_limit;
-            let result = report.result.clone().map(|result| InterimResult::new(result, max_bytes));
+            let mask = |result| secret_results::mask_interim(&self.services, &execution, result);
+            let result = report.result.clone().map(|result| InterimResult::new(mask(result), max_bytes));
             let shown = self.show(report.execution, status, result.as_ref(), |known| known.accept_own(report.revision));
             shown.await.map_err(failed)?
         };
@@ -522,10 +524,17 @@ impl WorkflowHost for NodeHost {
                 Err(DomainError::Store(StoreError::Corrupt { reason, .. })) => {
                     Ok(json!({"error": format!("The result is lost: {reason}")}).into())
                 }
-                result => result.map_err(failed),
+                stored => stored
+                    .and_then(|stored| secret_results::restore(&self.services, &execution, stored, Reader::Workflow))
+                    .map_err(failed),
             },
             None => Ok(Json::default()),
         }
+    }
+
+    async fn has_secret_result(&self, execution: Id) -> Result<bool, HostError> {
+        let execution = self.execution(execution).await?;
+        Ok(execution.is_some_and(|execution| secret_results::has_withheld_parts(&self.services, &execution)))
     }
 
     async fn callback_urls(&self, context: &Object, signals: &[String]) -> Result<Vec<KeyLookup>, HostError> {

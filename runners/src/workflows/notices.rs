@@ -2,7 +2,7 @@
 
 use budget::Budget;
 use domain::executions::admit::untrusted::has_untrusted_result;
-use domain::executions::record::{marks, unfinished};
+use domain::executions::record::{marks, secret_results, unfinished};
 use domain::executions::run::remote_work;
 use domain::executions::show::{failure, view};
 use domain::{Feature, Result, Services};
@@ -49,13 +49,21 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
             notices.push(message::canceled_by_policy(task.id, policy.clone(), reason, now));
         }
     }
-    notices.extend(message::with_notes(origin, status_message(task, obstacle::find(services, task).await?, now)));
+    let status = status_message(services, task, obstacle::find(services, task).await?, now);
+    notices.extend(message::with_notes(origin, status));
     Ok(notices)
 }
 
 /// Returns the message that tells a workflow of the status of its child execution.
-pub(super) fn status_message(execution: &Execution, obstacle: Option<message::Obstacle>, at: Timestamp) -> Message {
+pub(super) fn status_message(
+    services: &Services,
+    execution: &Execution,
+    obstacle: Option<message::Obstacle>,
+    at: Timestamp,
+) -> Message {
     let result = match &execution.result {
+        // Messages aren't encrypted, so the engine reads such a result from the store too.
+        Some(_) if secret_results::has_withheld_parts(services, execution) => None,
         Some(model::ResultValue::Inline(result)) => Some(result),
         // The engine reads large results from the store itself.
         Some(model::ResultValue::Blob { .. }) => None,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use content::revisions::activation;
 use domain::executions::Task;
-use domain::{DomainError, Result, Services};
+use domain::{DomainError, Feature, Result, Services};
 use model::{Execution, Object};
 use workflow::source::Source;
 use workflow::steps::{StepAction, StepRequest, Steps};
@@ -20,9 +20,12 @@ pub(super) async fn complete(services: &Services, task: &mut Task<'_>, step: &St
     let current = current_script(services, task, step).await?;
     let action = match (stored, &current) {
         // A pack without revisions can change after the re-run has begun.
-        (StepAction::Script { inputs: old, .. }, Some(StepAction::Script { inputs: new, .. })) if old != new => {
-            let text =
-                "The step's host, env, files or input have changed since the first run. Re-run the whole workflow.";
+        (
+            StepAction::Script { inputs: old, options: old_options, .. },
+            Some(StepAction::Script { inputs: new, options: new_options, .. }),
+        ) if old != new || old_options.secret != new_options.secret => {
+            let text = "The step's host, env, files, input or secret have changed since the first run. Re-run the whole \
+                        workflow.";
             return Err(DomainError::Invalid(text.to_owned()));
         }
         _ => current.as_ref().unwrap_or(stored),
@@ -30,6 +33,9 @@ pub(super) async fn complete(services: &Services, task: &mut Task<'_>, step: &St
     task.marks = task.marks.take().map(|marks| action.marks_of_call(&task.parameters, &marks));
     let call = action.call(task.parent.registered_action(), task.name, step, std::mem::take(&mut task.parameters));
     let (action, parameters) = call.map_err(DomainError::Invalid)?;
+    if !action.step_options.pack_files.is_empty() {
+        services.require(Feature::PACK_FILES)?;
+    }
     let is_constant = |name: &&String| *name == "hosts" && !task.untrusted.contains("host");
     task.untrusted = parameters.keys().filter(|name| !is_constant(name)).cloned().collect();
     (task.former_action, task.parameters) = (Some(Arc::new(action)), parameters);

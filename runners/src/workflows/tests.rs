@@ -358,7 +358,8 @@ async fn an_answer_says_that_there_was_a_question() {
             Ok(true)
         };
         let ended = executions::update(&bench.services, execution, end).await.unwrap();
-        let told: Value = serde_json::from_str(&super::notices::status_message(&ended, None, now()).body).unwrap();
+        let told: Value =
+            serde_json::from_str(&super::notices::status_message(&bench.services, &ended, None, now()).body).unwrap();
         assert_eq!(told.get("has_waited").is_some(), has_waited, "{told}");
     }
 }
@@ -414,7 +415,7 @@ async fn a_task_that_completes_during_reconciliation_needs_no_repair() {
         std::future::poll_fn(|context| left.next().map_or(Poll::Ready(()), |_| step.as_mut().poll(context))).await;
 
         let completed = Execution { status: Status::Succeeded, ..bench.read(task).await.unwrap() };
-        let notice = super::notices::status_message(&completed, None, now());
+        let notice = super::notices::status_message(&bench.services, &completed, None, now());
         if is_queued {
             bench.state.deliver(head.id, &notice).await.unwrap();
         } else {

@@ -32,6 +32,7 @@ pub fn action(reference: &str, runner: &str, parameters: Value) -> Action {
     let (pack, name) = reference.split_once('.').unwrap();
     Action {
         step_source: None,
+        step_options: model::runner::StepOptions::default(),
         id: fresh_id(),
         uid: Action::uid_of(pack, name),
         reference: reference.to_owned(),

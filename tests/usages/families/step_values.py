@@ -97,6 +97,10 @@ def usages() -> Iterator[Usage]:
         read = {"name": "read", "files": {"F": template}, "run": 'args "${F-unset}"'}
         files = steps(ref, {"upload": {"type": "file"}}, BUILD, read)
         yield Usage(f"step_values/{name}", PLAIN, run(ref), files, SINCE, must_work=True)
+    for name, path in {"missing": "files/none", "absolute": "/etc/hostname"}.items():
+        ref = f"new.{identifier('step_values', 'constant', name)}"
+        files = steps(ref, {}, {"name": "read", "if": False, "files": {"F": path}, "run": "true"}, USED)
+        yield Usage(f"step_values/files/skipped-constant-{name}", PLAIN, run(ref), files, SINCE, must_work=True)
     login = {key: "{{ tag | default('') }}" for key in ("private_key", "passphrase", "password", "sudo_password")}
     remote = {"name": "show", "host": "deploy@web1", "sudo": True, "input": login, "run": "id -un"}
     files = steps("new.step_values_login", PARAMETERS, remote)

@@ -5318,6 +5318,8 @@ export interface components {
              * @description In bytes.
              */
             size: number;
+            /** @description Set if a secret script has written the file. It is stored encrypted, and can't be downloaded. */
+            secret?: boolean;
             kind: components["schemas"]["FileKind"];
             /** @description The execution that received or wrote it. */
             execution: string;
@@ -5510,6 +5512,8 @@ export interface components {
              * @description In bytes.
              */
             size: number;
+            /** @description Set if a secret script has written the file. It is stored encrypted, and can't be downloaded. */
+            secret?: boolean;
         };
         /** @description Highest versions of the consensus group's formats that a node can read. */
         FormatVersions: {

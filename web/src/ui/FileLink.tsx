@@ -12,15 +12,15 @@ export function sizeText(bytes: number): string {
   return `${Number(size.toFixed(1))} ${unit}`;
 }
 
-/** A file's name and size. Within a `FileOwner`, it is a link that downloads the file. */
+/** A file's name and size. Within a `FileOwner`, it is a link that downloads the file, unless that is secret. */
 export function FileLink({ file }: { file: FileRef }): ReactNode {
   const owner = use(FileOwner);
   const label = (
     <>
-      <span>{file.name}</span> <small>{sizeText(file.size)}</small>
+      <span>{file.name}</span> <small>{file.secret ? "secret" : sizeText(file.size)}</small>
     </>
   );
-  if (!owner) return <span className="file-link">{label}</span>;
+  if (!owner || file.secret) return <span className="file-link">{label}</span>;
   return (
     <a className="file-link" href={fileAddress(owner, file)} download>
       <Icon name="download" /> {label}

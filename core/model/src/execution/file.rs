@@ -30,6 +30,9 @@ pub struct FileRef {
     pub name: String,
     /// In bytes.
     pub size: u64,
+    /// Set if a secret script has written the file. It is stored encrypted, and can't be downloaded.
+    #[serde(rename = "secret", default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_secret: bool,
 }
 
 impl FileRef {
@@ -141,13 +144,15 @@ pub struct StoredFile {
     /// Set once an upload is known to have a link. It then no longer counts against its uploader's quota.
     #[serde(default)]
     pub is_used: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_secret: bool,
     /// When the file is deleted, unless it has a link.
     pub check_at: Option<Timestamp>,
 }
 
 impl StoredFile {
     pub fn to_ref(&self) -> FileRef {
-        FileRef { id: self.id, name: self.name.clone(), size: self.size }
+        FileRef { id: self.id, name: self.name.clone(), size: self.size, is_secret: self.is_secret }
     }
 }
 

@@ -93,6 +93,10 @@ pub struct Action {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
     pub step_source: Option<String>,
+    /// Empty unless the action is the script of a step.
+    #[serde(default, skip_serializing_if = "crate::runner::StepOptions::is_empty")]
+    #[schemars(skip)]
+    pub step_options: crate::runner::StepOptions,
 }
 
 impl Action {

@@ -11,7 +11,7 @@ mod types;
 use serde_json::Value;
 
 pub use self::control::{Control, Shell, has_listed_values};
-pub use self::steps::Conventions;
+pub use self::steps::{Conventions, ReadStreams, StepOptions};
 use crate::Action;
 use crate::schema::{Passing, shadows_runner};
 

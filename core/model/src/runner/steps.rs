@@ -1,7 +1,38 @@
 //! The declarations of steps. They have no runner types of their own, so an action's fields say whether it is one.
 
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
 use super::{Capabilities, Program};
 use crate::{Action, WorkflowLanguage};
+
+/// The settings of a step's script that no parameter can change.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StepOptions {
+    /// Set for a script with `secret: true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret: Option<ReadStreams>,
+    /// The paths in the pack of the files that the script gets, by their variables.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub pack_files: BTreeMap<String, String>,
+}
+
+impl StepOptions {
+    /// The name of the field in an action and in its snapshots.
+    pub const FIELD: &str = "step_options";
+
+    pub fn is_empty(&self) -> bool {
+        self.secret.is_none() && self.pack_files.is_empty()
+    }
+}
+
+/// The streams of a secret script that the templates of its workflow may read. The workflow gets only these.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReadStreams {
+    pub stdout: bool,
+    pub stderr: bool,
+}
 
 /// The way in which runners treat an action's processes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -40,6 +40,9 @@ pub(crate) async fn route_of(services: &Services, message: &RouteMessage) -> Res
 
 /// Fails if the files are too large for a mail.
 pub fn check_files(files: &[FileRef]) -> Result<()> {
+    if let Some(file) = files.iter().find(|file| file.is_secret) {
+        return Err(DomainError::Invalid(format!("The file \"{}\" is secret, so it can't be sent.", file.name)));
+    }
     let size = files.iter().map(|file| file.size).fold(0, u64::saturating_add);
     if size <= MAX_ATTACHMENT_BYTES {
         return Ok(());

@@ -21,10 +21,20 @@ const MIN_SHORT_SECRET_BYTES: usize = 4;
 const CONSTANTS: [&str; 4] = ["true", "false", "null", "none"];
 
 /// Maximum length in bytes of texts that are masked by value.
-const MAX_SECRET_BYTES: usize = 64 << 10;
+pub const MAX_SECRET_BYTES: usize = 64 << 10;
 
 /// Maximum number of texts that are masked in an execution. Further ones are hidden only where a schema marks them.
 const MAX_SECRETS: usize = 1000;
+
+/// Maximum total size of an execution's texts up to which the output of secret scripts is added. Each task gets a copy.
+const MAX_OUTPUT_BYTES: usize = 1 << 20;
+/// Percentages of [`MAX_SECRETS`] and [`MAX_OUTPUT_BYTES`] up to which whole outputs, and their parts, are added. The rest
+/// is left for tokens and parameters.
+const OUTPUT_SHARE: usize = 90;
+const PARTS_SHARE: usize = 50;
+
+/// A text that no program prints. It is one of the texts so that it reaches tasks, parents and re-runs together with them.
+const ENCRYPTS_RESULTS: &str = "squall-encrypts-results-5d1c7e0b9a42";
 
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
@@ -52,6 +62,51 @@ impl SecretTexts {
     /// Returns `true` if a text is short enough to occur by chance.
     pub fn has_short(&self) -> bool {
         self.0.iter().any(|text| text.len() < MIN_SECRET_BYTES)
+    }
+
+    /// Returns `true` if the texts may come from a secret script. A result that contains one is then stored encrypted.
+    pub fn encrypts_results(&self) -> bool {
+        self.contains(ENCRYPTS_RESULTS)
+    }
+
+    pub fn set_encrypts_results(&mut self) {
+        self.0.insert(ENCRYPTS_RESULTS.to_owned());
+    }
+
+    /// Adds what a secret script has printed or written. As far as there is room, it also adds the lines of that output,
+    /// and its values if it is JSON. Returns `false` if the output as a whole can't be masked.
+    pub fn add_output(&mut self, output: &str) -> bool {
+        self.set_encrypts_results();
+        let mut whole = Self::default();
+        whole.add_whole(output);
+        if output.len() > MAX_SECRET_BYTES || !self.add_found_output(&whole) {
+            return false;
+        }
+        let mut parts = Self::default();
+        if let Ok(value) = serde_json::from_str(output) {
+            parts.add_value(&value);
+        }
+        parts.add_part(output);
+        self.add_within(&parts, PARTS_SHARE);
+        true
+    }
+
+    /// Adds texts that [`Self::add_output`] has added elsewhere. Returns `false` if there isn't room for all of them.
+    pub(crate) fn add_found_output(&mut self, found: &Self) -> bool {
+        self.set_encrypts_results();
+        self.add_within(found, OUTPUT_SHARE)
+    }
+
+    fn add_within(&mut self, others: &Self, percent: usize) -> bool {
+        let mut bytes: usize = self.iter().map(str::len).sum();
+        for text in Vec::from_iter(others.iter().filter(|text| !self.contains(text))) {
+            bytes += text.len();
+            if self.0.len() * 100 >= MAX_SECRETS * percent || bytes * 100 > MAX_OUTPUT_BYTES * percent {
+                return false;
+            }
+            self.0.insert(text.to_owned());
+        }
+        true
     }
 
     /// Adds a text, and each of its lines: programs often print a key with something before each line.
@@ -125,7 +180,10 @@ impl SecretTexts {
     /// Adds texts. Returns `true` if some of them are new.
     pub fn extend(&mut self, others: &Self) -> bool {
         let room = MAX_SECRETS.saturating_sub(self.0.len());
-        let new: Vec<String> = others.0.difference(&self.0).take(room).cloned().collect();
+        let mut new: Vec<String> = others.0.difference(&self.0).take(room).cloned().collect();
+        if others.encrypts_results() && !self.encrypts_results() {
+            new.push(ENCRYPTS_RESULTS.to_owned());
+        }
         let is_changed = !new.is_empty();
         self.0.extend(new);
         is_changed
@@ -415,6 +473,23 @@ mod tests {
         let mut texts = SecretTexts::default();
         texts.add_value(&json!(["", "1", true, 1, "true", "false", "*********", null]));
         assert!(texts.is_empty(), "{texts:?}");
+    }
+
+    #[test]
+    fn outputs_are_masked_whole_or_refused_and_leave_room_for_a_token() {
+        let mut texts = SecretTexts::default();
+        assert!(texts.add_output(r#"{"password": "hunter22"}"#) && texts.contains("hunter22"));
+        assert!(!texts.add_output(&"x".repeat(MAX_SECRET_BYTES + 1)));
+        let output = |number: usize| format!("first of {number}\nsecond of {number}");
+        let accepted = (0..MAX_SECRETS).take_while(|number| texts.add_output(&output(*number))).count();
+        assert!((500..MAX_SECRETS).contains(&accepted), "{accepted}");
+        assert!((0..accepted).all(|number| texts.contains(&output(number))));
+        texts.add("the token");
+        assert!(texts.contains("the token"));
+
+        let mut full = SecretTexts::default();
+        (0..MAX_SECRETS).for_each(|number| full.add(&format!("secret {number}")));
+        assert!(full.extend(&texts) && full.encrypts_results());
     }
 
     #[test]

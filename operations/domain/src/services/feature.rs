@@ -90,6 +90,8 @@ impl Feature {
     pub const HOST_POLICIES: Self = Self { name: "Policies on hosts and groups", since: 11 };
     pub const RESTARTS: Self = Self { name: "Starting items again after a rollback", since: 11 };
     pub const MARKS: Self = Self { name: "The marks of callers' values", since: 11 };
+    pub const SECRET_SCRIPTS: Self = Self { name: "Scripts with secret: true", since: 11 };
+    pub const PACK_FILES: Self = Self { name: "A pack's file in the files of a step", since: 11 };
     pub const SPARSE_RESULTS: Self = Self { name: "Single results of a loop in nested lists", since: 11 };
     pub const COMBINED_NOTICES: Self = Self { name: "One message for a task's result and its origin", since: 11 };
 }

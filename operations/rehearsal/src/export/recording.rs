@@ -211,8 +211,7 @@ impl Recorder<'_> {
             };
             let plan = Plan::of_execution(self.services, child).await?;
             let is_script = plan.action.step_script().is_some();
-            let parameters =
-                if is_script { script_fields(&plan.action.parameters, to_object(&parameters)) } else { parameters };
+            let parameters = if is_script { script_fields(&plan.action, to_object(&parameters)) } else { parameters };
             recorded.push(RecordedChild { mock, parameters });
         }
         Ok(recorded)

@@ -235,12 +235,15 @@ impl Driver<'_> {
     fn check(&self, task: &str, plan: Option<&Plan>, input: &mut Value) -> Result<Option<String>> {
         let transformed = input.as_object_mut().and_then(|input| PLACEHOLDER.resolve(input).err());
         let known = admit(self.pack, plan, input)?;
-        if let Some(step @ StepRequest { action: Some(action @ StepAction::Script { .. }), .. }) =
+        if let Some(step @ StepRequest { action: Some(action @ StepAction::Script { options, .. }), .. }) =
             &self.rehearsal.conductor.step_request(task)
         {
             // A mock can't give a real file.
             let fields = Object::from_iter(input.get("host").map(|host| ("host".to_owned(), host.clone())));
             action.call("", task, step, fields)?;
+            for path in options.pack_files.values() {
+                content::lint::find_step_file(&self.pack.dir.path, path)?;
+            }
         }
         // A nested workflow may still decode the secret.
         if let Some(error) = transformed.filter(|_| !plan.is_some_and(Plan::is_workflow)) {

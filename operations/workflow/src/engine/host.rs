@@ -63,6 +63,11 @@ pub trait WorkflowHost: Send + Sync + Debug {
     /// Returns the result of an execution whose message doesn't contain it.
     async fn result(&self, execution: Id) -> Result<Json, HostError>;
 
+    /// Returns `true` if that result contains secrets, so that the workflow's state must be encrypted.
+    async fn has_secret_result(&self, _execution: Id) -> Result<bool, HostError> {
+        Ok(false)
+    }
+
     /// Fetches datastore keys for the user that is named in `context`, the workflow's initial context.
     async fn fetch_keys(&self, context: &Object, keys: &[KeyRequest]) -> Result<DatastoreValues, HostError>;
 

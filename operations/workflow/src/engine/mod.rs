@@ -384,13 +384,14 @@ impl Engine {
         let head = transaction.state();
         let mut keys = StepKeys::new(&*self.host);
         let (mut cached, room) = (self.cache.take(head), Budget::remaining());
+        let mut has_secret_results = false;
         let (mut instance, size) = loop {
             let (mut instance, size) = match cached.take() {
                 Some((instance, size)) => budget::charge_stored(size).map(|()| (instance, size))?,
                 None => instance::load(transaction, head).await?,
             };
             // Results may be large, so they are read again rather than copied.
-            let bodies = self.read_messages(messages).await?;
+            let bodies = self.read_messages(messages, &mut has_secret_results).await?;
             let before = Budget::mark();
             let has_several = messages.len() > 1;
             let ((), exceeded) = Budget::observe(|| {
@@ -418,13 +419,13 @@ impl Engine {
             Box::pin(view::keep_former_view(transaction, head, &mut changes)).await?;
         }
         changes.used = messages.iter().map(|message| message.seq).collect();
-        changes.has_secrets = keys.has_secrets();
+        changes.has_secrets = has_secret_results || keys.has_secrets();
         changes.check()?;
         Ok((Some((instance, size + growth(&changes, room))), changes))
     }
 
-    /// Decodes messages and fetches results that they don't contain.
-    async fn read_messages(&self, messages: &[InboxMessage]) -> Result<Vec<(Id, MessageBody)>> {
+    /// Decodes messages and fetches results that they don't contain. Sets `has_secrets` if one of these is secret.
+    async fn read_messages(&self, messages: &[InboxMessage], has_secrets: &mut bool) -> Result<Vec<(Id, MessageBody)>> {
         let mut read = Vec::with_capacity(messages.len());
         for InboxMessage { message, .. } in messages {
             let Some((mut body, notes)) = MessageBody::of(message).zip(MessageBody::notes_of(message)) else {
@@ -435,6 +436,7 @@ impl Engine {
                 && status.is_completed()
             {
                 let fetched = result.insert(self.host.result(message.source).await?);
+                *has_secrets = *has_secrets || self.host.has_secret_result(message.source).await?;
                 budget::charge_stored(fetched.footprint().saturating_mul(budget::json::WORKING_COPIES))?;
             }
             read.extend(notes.into_iter().chain([body]).map(|body| (message.source, body)));

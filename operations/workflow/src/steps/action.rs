@@ -3,8 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use expr::workflow::steps::is_template;
 use model::host::selector::{HostItem, Selector};
 use model::origin::MarksByName;
+use model::runner::StepOptions;
 use model::{Action, FileRef, Id, Object, WorkflowLanguage};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -38,6 +40,11 @@ pub enum StepAction {
         sudo: bool,
         is_remote: bool,
         inputs: Id,
+        #[serde(default, skip_serializing_if = "StepOptions::is_empty")]
+        options: StepOptions,
+        /// The variables of `env` whose templates read the output of a secret script.
+        #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+        secret_variables: BTreeSet<String>,
     },
     Nested {
         definition: String,
@@ -77,8 +84,9 @@ impl StepAction {
     ) -> Result<(Action, Object), String> {
         let mut call = Call::default();
         let (runner_type, source) = match self {
-            Self::Script { script, sudo, is_remote, .. } => {
-                call.add_script(fields, *is_remote)?;
+            Self::Script { script, sudo, is_remote, options, secret_variables, .. } => {
+                call.options = options.clone();
+                call.add_script(fields, *is_remote, secret_variables)?;
                 call.schemas.insert("sudo".to_owned(), json!({"default": sudo}));
                 call.schemas
                     .insert("timeout".to_owned(), json!({"default": request.timeout.unwrap_or(DEFAULT_TIMEOUT)}));
@@ -111,6 +119,7 @@ impl StepAction {
             notify: Object::new(),
             metadata_file: file,
             step_source: Some(source.clone()),
+            step_options: call.options,
             reference,
         };
         Ok((action, call.values))
@@ -121,6 +130,7 @@ impl StepAction {
 struct Call {
     schemas: Object,
     values: Object,
+    options: StepOptions,
 }
 
 impl Call {
@@ -129,7 +139,7 @@ impl Call {
         self.values.insert(name, value);
     }
 
-    fn add_script(&mut self, mut fields: Object, is_remote: bool) -> Result<(), String> {
+    fn add_script(&mut self, mut fields: Object, is_remote: bool, secret: &BTreeSet<String>) -> Result<(), String> {
         if is_remote {
             let host = fields.get("host").and_then(Value::as_str).filter(|host| is_one_host(host));
             let host = host.ok_or("\"host\" must name exactly one host, as text. For several hosts, use for_each.")?;
@@ -142,14 +152,24 @@ impl Call {
                 Value::Null => String::new(),
                 other => other.to_string(),
             };
-            self.add(parameter_name(&variable), json!({"type": "string", "env": variable}), text.into());
+            let mut schema = json!({"type": "string", "env": variable});
+            if secret.contains(&variable) {
+                schema["secret"] = true.into();
+            }
+            self.add(parameter_name(&variable), schema, text.into());
         }
         for (variable, file) in take("files") {
+            // The parameter only shows the path. The runner reads the one in the options.
+            if let Some(path) = self.options.pack_files.get(&variable).cloned() {
+                self.add(parameter_name(&variable), json!({"type": "string", "env": variable}), path.into());
+                continue;
+            }
             // `default('')` gives an empty text for a missing file.
             let is_missing = file.is_null() || file == "";
             if !is_missing && FileRef::id_in(&file).is_none() {
                 return Err(format!(
-                    "files.{variable} must be a parameter of type file, or one of an earlier step's files."
+                    "files.{variable} must be a parameter of type file, or one of an earlier step's files. A path in the \
+                     pack can't come from a template."
                 ));
             }
             self.schemas.insert(parameter_name(&variable), json!({"type": "file", "env": variable}));
@@ -176,13 +196,21 @@ impl Call {
     }
 }
 
+/// Returns the paths in the pack among a script's fields as they are written, by their variables. Only a constant is one.
+pub fn pack_files(fields: &Object) -> BTreeMap<String, String> {
+    let files = fields.get("files").and_then(Value::as_object).into_iter().flatten();
+    let texts = files.filter_map(|(variable, value)| Some((variable.clone(), value.as_str()?.to_owned())));
+    texts.filter(|(_, text)| !text.is_empty() && !is_template(text)).collect()
+}
+
 /// Returns the parameters of a script's execution under the keys of its step.
-pub fn script_fields(schemas: &Object, parameters: Object) -> Value {
+pub fn script_fields(script: &Action, parameters: Object) -> Value {
     let mut fields = json!({});
     for (name, value) in parameters {
-        let schema = schemas.get(&name).unwrap_or(&Value::Null);
+        let schema = script.parameters.get(&name).unwrap_or(&Value::Null);
+        let is_file = |variable| schema["type"] == "file" || script.step_options.pack_files.contains_key(variable);
         match schema["env"].as_str() {
-            Some(variable) => fields[if schema["type"] == "file" { "files" } else { "env" }][variable] = value,
+            Some(variable) => fields[if is_file(variable) { "files" } else { "env" }][variable] = value,
             None if name == "hosts" => fields["host"] = value,
             None => fields["input"][name] = value,
         }
@@ -199,7 +227,7 @@ pub(super) fn is_one_host(text: &str) -> bool {
 }
 
 /// The parameters of runners have no capital letters.
-pub(crate) fn parameter_name(variable: &str) -> String {
+pub fn parameter_name(variable: &str) -> String {
     if variable.contains(char::is_uppercase) { variable.to_owned() } else { format!("env_{variable}") }
 }
 

@@ -7,6 +7,7 @@ mod action;
 mod hosts;
 mod other_tools;
 mod references;
+mod secrets;
 mod syntax;
 #[cfg(test)]
 mod tests;
@@ -16,8 +17,9 @@ use model::{Object, WorkflowLanguage, shorten};
 use pycompat::yaml::Outline;
 use serde_json::Value;
 
-pub(crate) use self::action::parameter_name;
-pub use self::action::{NESTED_ACTION, SCRIPT_ACTION, StepAction, StepRequest, script_fields};
+pub use self::action::{
+    NESTED_ACTION, SCRIPT_ACTION, StepAction, StepRequest, pack_files, parameter_name, script_fields,
+};
 pub use self::other_tools::{GITHUB_EXPRESSION_ADVICE, github_expressions};
 pub use self::syntax::{Body, Step, Steps};
 pub use self::translation::{StepTask, StepsOrigin};
@@ -63,7 +65,8 @@ pub struct StepsFile {
 
 impl StepsFile {
     pub(crate) fn read(fields: Object) -> Self {
-        let (steps, mut faults) = syntax::read(&fields);
+        let (mut steps, mut faults) = syntax::read(&fields);
+        steps.secret_scripts = steps.find_secret_scripts();
         references::check(&steps, &mut faults);
         for (path, _) in github_expressions(&fields) {
             if let Some(fault) = faults.iter_mut().take(MAX_FAULTS).find(|fault| fault.path == path) {

@@ -21,8 +21,9 @@ step:
     steps: {description: "A nested list, one level deep.", <<: *list}
     host: {description: "The host on which the script runs. Without it, that is the node.", type: string}
     sudo: {description: Runs the script as root., type: boolean}
+    secret: {description: "Masks and encrypts the script's output and files. Only later steps get them.", type: boolean}
     env: {description: Environment variables of the script., type: [object, "null"]}
-    files: {description: Variables in which the script gets the paths of files., type: [object, "null"]}
+    files: {description: "Variables in which the script gets the paths of files: a file of the pack, a parameter, or a file of an earlier step.", type: [object, "null"]}
     input: {description: "Parameters of the action, or credentials for the script's host.", type: [object, "null"]}
     for_each: {description: "A list, or selectors such as group:web. The step runs for each element or host, which templates read as item.", type: [array, string]}
     batch: {description: "Items that run together: a number, a percentage, or a list of these.", type: [integer, string, array]}

@@ -1,9 +1,10 @@
 //! Reads the steps of a file, and reports wrong keys and values.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use expr::workflow::steps::{is_template, single_expression};
+use model::runner::ReadStreams;
 use model::{Object, shorten, suggest};
 use serde_json::Value;
 
@@ -13,7 +14,7 @@ use crate::orquesta::spec::quantities::{self, Batches, Expected, ItemCount};
 use crate::orquesta::{COMMANDS, CleanupSection};
 
 const KINDS: [&str; 4] = ["run", "action", "approve", "steps"];
-const SCRIPT_KEYS: [&str; 5] = ["host", "sudo", "env", "files", "input"];
+const SCRIPT_KEYS: [&str; 6] = ["host", "sudo", "secret", "env", "files", "input"];
 const CONTROL_KEYS: [&str; 6] = ["for_each", "batch", "max_failures", "retry", "timeout", "allow_failure"];
 const LOGIN_KEYS: [&str; 4] = ["private_key", "password", "passphrase", "sudo_password"];
 const MAX_STEPS: usize = 1_000;
@@ -31,6 +32,8 @@ pub struct Steps {
     pub cleanup: Vec<(CleanupSection, Vec<Step>)>,
     pub timeout: Option<Duration>,
     pub output: Object,
+    /// The streams that templates read of each script with `secret: true`, by the name of its step.
+    pub secret_scripts: BTreeMap<String, ReadStreams>,
 }
 
 #[derive(Debug, Clone)]
@@ -54,6 +57,7 @@ pub enum Body {
     Run {
         script: String,
         sudo: bool,
+        is_secret: bool,
         fields: Object,
     },
     /// `keys` are those under which the step has its action and its input.
@@ -131,7 +135,19 @@ pub(super) fn read(file: &Object) -> (Steps, Vec<Fault>) {
     let cleanup = sections.map(|section| (section, reader.list(file, "", section.key()))).collect();
     let timeout = reader.constant(file, "", "timeout", quantities::timeout);
     let output = reader.mapping(file, "", "output");
-    (Steps { parameters, host_lists, host_parameters, main, cleanup, timeout, output }, reader.faults)
+    (
+        Steps {
+            parameters,
+            host_lists,
+            host_parameters,
+            main,
+            cleanup,
+            timeout,
+            output,
+            secret_scripts: BTreeMap::new(),
+        },
+        reader.faults,
+    )
 }
 
 /// Each method gets a mapping, its path, and the key that it reads.
@@ -364,6 +380,7 @@ impl Reader {
         Body::Run {
             script: script.unwrap_or_default(),
             sudo: self.constant(step, path, "sudo", boolean).unwrap_or(false),
+            is_secret: self.constant(step, path, "secret", boolean).unwrap_or(false),
             fields,
         }
     }

@@ -35,6 +35,8 @@ fn each_mistake_is_reported_once_at_its_line() {
         ("{name: b, approve: {title: x}, allow_failure: true}", "can't have"),
         ("{name: b, run: x, if: hosts}", "one expression"),
         ("{name: b, run: x, if: '{{ 1 }} == {{ 2 }}'}", "one expression"),
+        ("{name: b, action: core.noop, secret: true}", "can't have"),
+        ("{name: b, run: x, secret: '{{ hosts }}'}", "true or false"),
         ("{name: b, run: x, batch: 2}", r#"needs "for_each""#),
         ("{name: b, run: x, retry: 3}", "count: 3"),
         ("{name: b, run: 'rm {{ hosts }}'}", "never a template"),

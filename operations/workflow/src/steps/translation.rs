@@ -6,6 +6,7 @@ use expr::workflow::each_text;
 use expr::workflow::steps::{is_template, names};
 use model::Object;
 use model::resource::to_object;
+use model::runner::StepOptions;
 use pycompat::yaml::Outline;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -27,6 +28,9 @@ pub struct StepsOrigin {
     /// Set if a nested list may get single entries of an earlier step's `results`, which release 0.5.0 can't read.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_sparse_lists: bool,
+    /// Set for a file in which any script has `secret: true`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_secret_scripts: bool,
 }
 
 impl StepsOrigin {
@@ -56,7 +60,11 @@ impl Steps {
         lines.rest.add(&translator.outline, "output", &self.output.clone().into());
         let mut root = json!({
             SourceLines::FIELD: lines,
-            StepsOrigin::FIELD: StepsOrigin { host_lists: self.host_lists.clone(), ..StepsOrigin::default() },
+            StepsOrigin::FIELD: StepsOrigin {
+                host_lists: self.host_lists.clone(),
+                has_secret_scripts: !self.secret_scripts.is_empty(),
+                ..StepsOrigin::default()
+            },
             "input": self.parameters,
             "timeout": self.timeout.map(seconds),
             "tasks": tasks,
@@ -70,7 +78,7 @@ impl Steps {
 
     /// Returns the action of the step with this name, if it is a script.
     pub fn script(&self, name: &str) -> Option<StepAction> {
-        self.all().find(|step| step.name == name).and_then(script_action)
+        self.all().find(|step| step.name == name).and_then(|step| script_action(self, step))
     }
 }
 
@@ -87,12 +95,15 @@ fn has_item_as_host(step: &Step) -> bool {
     host.and_then(Value::as_str).is_some_and(|text| expr::may_read(text, "item"))
 }
 
-fn script_action(step: &Step) -> Option<StepAction> {
-    let Body::Run { script, sudo, fields } = &step.body else { return None };
+fn script_action(file: &Steps, step: &Step) -> Option<StepAction> {
+    let Body::Run { script, sudo, fields, .. } = &step.body else { return None };
+    let secret = file.secret_scripts.get(&step.name).copied();
+    let options = StepOptions { secret, pack_files: super::pack_files(fields) };
+    let secret_variables = file.secret_variables(fields);
     let mut fields = Value::from(fields.clone());
     fields.sort_all_objects();
     let (is_remote, inputs) = (fields.get("host").is_some(), model::Id::of_content(fields.to_string().as_bytes()));
-    Some(StepAction::Script { script: script.clone(), sudo: *sudo, is_remote, inputs })
+    Some(StepAction::Script { script: script.clone(), sudo: *sudo, is_remote, inputs, options, secret_variables })
 }
 
 struct Translator<'a> {
@@ -125,7 +136,7 @@ impl Translator<'_> {
 
     fn task(&self, step: &Step, limit: Option<Duration>) -> Value {
         let (name, input, action) = match &step.body {
-            Body::Run { fields, .. } => (SCRIPT_ACTION, fields.clone().into(), script_action(step)),
+            Body::Run { fields, .. } => (SCRIPT_ACTION, fields.clone().into(), script_action(self.file, step)),
             Body::Action { reference, input, .. } => (reference.as_str(), input.clone(), None),
             Body::Steps(nested) => {
                 let origin =

@@ -209,7 +209,8 @@ fn fixed_part(task: &Task) -> Task {
         step.has_item_as_host = false;
         step.request.groups.clear();
         match &mut step.request.action {
-            Some(StepAction::Script { script, sudo, .. }) => {
+            Some(StepAction::Script { script, sudo, options, .. }) => {
+                options.pack_files.clear();
                 script.clear();
                 *sudo = false;
             }

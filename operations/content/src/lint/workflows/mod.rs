@@ -14,6 +14,7 @@ mod jinja_names;
 mod loops;
 mod mistral;
 mod orquesta;
+mod pack_files;
 mod shared_paths;
 mod steps;
 mod text_tests;
@@ -33,6 +34,7 @@ use workflow::orquesta::{Definition, FaultCause, InspectionFault};
 use workflow::source::Source;
 use workflow::steps::{Body, Steps};
 
+pub use self::pack_files::find_step_file;
 use super::calls::Call;
 use super::code::Notation;
 use super::files::PackFiles;
@@ -154,6 +156,9 @@ pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known:
                 if source.behavior.continues_only_on_success {
                     failures::check_limits(definition, &Place::file(file), findings);
                 }
+            }
+            if let Some(steps) = &workflow.steps {
+                pack_files::check_files(steps, &source.files.dir.path, &Place::file(file), findings);
             }
             workflow.check_inputs(&parameters, &Place::file(file).at("input"), findings);
             if is_chain {

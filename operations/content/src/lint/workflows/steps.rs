@@ -2,7 +2,7 @@
 
 use workflow::steps::{Body, GITHUB_EXPRESSION_ADVICE, StepsFile, github_expressions};
 
-use super::{Workflow, config_keys, loops, shared_paths, values};
+use super::{Workflow, config_keys, loops, pack_files, shared_paths, values};
 use crate::lint::calls::Call;
 use crate::lint::code::Notation;
 use crate::lint::findings::{Findings, Place};
@@ -26,6 +26,7 @@ pub fn read(file: StepsFile, place: &Place, findings: &mut Findings) -> Workflow
         );
     }
     loops::check(&steps, place, findings);
+    pack_files::check_paths(&steps, place, findings);
     shared_paths::check(&steps, place, findings);
     values::check(&steps, &fields, place, findings);
     let mut calls = Vec::new();

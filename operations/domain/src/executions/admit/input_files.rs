@@ -25,16 +25,26 @@ pub(super) struct FileScope {
     has_user: bool,
     /// Parameters that somebody other than the user wrote, such as the sender of a chat message.
     untrusted: BTreeSet<String>,
+    /// Parameters whose values the user of a re-run has chosen. They can't name a secret file of the original.
+    edited: BTreeSet<String>,
 }
 
 impl FileScope {
     pub fn of(work: &Work<'_>) -> Self {
         match work {
-            Work::Call(call) => Self { execution: None, has_user: true, untrusted: call.untrusted.parameters.clone() },
+            Work::Call(call) => {
+                Self { has_user: true, untrusted: call.untrusted.parameters.clone(), ..Self::default() }
+            }
             // The sender of an event could name any file.
             Work::Rule(_) => Self::default(),
             Work::Task(task) => Self { execution: Some(task.parent.id), ..Self::default() },
-            Work::Rerun(rerun) => Self { execution: Some(rerun.original.id), has_user: true, ..Self::default() },
+            Work::Rerun(rerun) => {
+                let former = |name: &str| rerun.original.parameters.member(name);
+                let given = rerun.options.parameters.iter();
+                let edited = given.filter(|(name, value)| former(name).as_deref() != Some(value));
+                let edited = edited.map(|(name, _)| name.clone()).collect();
+                Self { execution: Some(rerun.original.id), has_user: true, edited, ..Self::default() }
+            }
             Work::Retry(retry) => Self { execution: Some(retry.original.id), ..Self::default() },
         }
     }
@@ -60,6 +70,10 @@ impl FileScope {
         }
         for (name, value) in values {
             let user = execution.user().filter(|_| self.has_user && !self.untrusted.contains(name));
+            if value["secret"] == true && (self.execution.is_none() || self.edited.contains(name)) {
+                let text = format!("The file for \"{name}\" is secret. Only its own run can pass it on.");
+                return Err(DomainError::InvalidField { field: name.to_owned(), text });
+            }
             // Approvers and expressions rely on the name and the size in the value.
             let file = self.find(services, user, value).await?.filter(|file| json!(file) == *value);
             let file = file.ok_or_else(|| self.refusal(name, user))?;
@@ -95,7 +109,9 @@ impl FileScope {
 }
 
 async fn find_for_user(services: &Services, user: &str, id: Id) -> Result<Option<FileRef>> {
-    let Some(file) = services.store.read::<StoredFile>(id).await? else { return Ok(None) };
+    let Some(file) = services.store.read::<StoredFile>(id).await?.filter(|file| !file.is_secret) else {
+        return Ok(None);
+    };
     if file.uploader.as_deref() == Some(user) && services.now() < id.time().saturating_add(UNUSED_LIFETIME) {
         return Ok(Some(file.to_ref()));
     }

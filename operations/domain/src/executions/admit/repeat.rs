@@ -264,7 +264,9 @@ async fn require_own_secrets(
         let shown = hidden.get(name).or(stored.as_deref());
         // The action supplies an immutable parameter to every run.
         let is_fixed = plan.parameters.get(name).is_some_and(|schema| schema["immutable"] == true);
-        if !value.is_null() && shown != Some(value) && !is_fixed && !given.contains_key(name) {
+        let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+        let has_secret_file = items.iter().any(|item| model::FileRef::id_in(item).is_some() && item["secret"] == true);
+        if !value.is_null() && (shown != Some(value) || has_secret_file) && !is_fixed && !given.contains_key(name) {
             names.push(format!("\"{name}\""));
         }
     }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use api::executions::{ActionSnapshot, Verbatim};
+use model::runner::StepOptions;
 use model::{Execution, OwnedPrincipal, ResourceSnapshot};
 use serde_json::Value;
 
@@ -35,7 +36,7 @@ pub fn shown(action: &Arc<ResourceSnapshot>) -> Verbatim<ActionSnapshot> {
     };
     let others = fields
         .iter()
-        .filter(|(name, _)| *name != DEFINITION && *name != STEP_SOURCE)
+        .filter(|(name, _)| ![DEFINITION, STEP_SOURCE, StepOptions::FIELD].contains(&name.as_str()))
         .map(|(name, value)| (name.as_str(), value.clone()));
     others.chain(fields.contains_key(DEFINITION).then(|| ("draft", true.into()))).collect::<Value>().into()
 }

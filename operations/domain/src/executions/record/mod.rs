@@ -11,6 +11,7 @@ pub mod marks;
 pub mod mask;
 pub mod results;
 pub(crate) mod rule_key;
+pub mod secret_results;
 pub mod secrets;
 pub mod unfinished;
 pub mod update;

@@ -2,7 +2,7 @@
 
 use model::resource::stored_json::{self, MAX_RESULT_DEPTH};
 use model::{Execution, Id, Json, ResultValue};
-use serde_json::Value;
+use serde_json::{Value, json};
 use store::{StoreError, StoreExt};
 
 use crate::executions::StoredExecution;
@@ -17,6 +17,8 @@ pub struct StoredResult {
     pub(crate) value: Option<ResultValue>,
     /// Size of the whole result in bytes.
     size: u64,
+    /// Set if it is an error that stands for a result that was too large.
+    pub(crate) is_substitute: bool,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -31,7 +33,15 @@ pub struct ResultSizeError {
 
 impl StoredResult {
     pub fn inline(result: Value) -> Self {
-        Self { size: result.to_string().len() as u64, value: Some(ResultValue::Inline(result)) }
+        Self::new(result.to_string().len() as u64, Some(ResultValue::Inline(result)))
+    }
+
+    pub(crate) fn substitute(error: &ResultSizeError) -> Self {
+        Self { is_substitute: true, ..Self::inline(json!({"error": error.to_string(), "traceback": ""})) }
+    }
+
+    const fn new(size: u64, value: Option<ResultValue>) -> Self {
+        Self { value, size, is_substitute: false }
     }
 
     pub fn assign_to(&self, execution: &mut Execution) {
@@ -93,7 +103,7 @@ pub async fn store_result(
     mut result: Json,
 ) -> Result<Result<StoredResult, ResultSizeError>> {
     if result.is_null() {
-        return Ok(Ok(StoredResult { value: None, size: 0 }));
+        return Ok(Ok(StoredResult::new(0, None)));
     }
     let (inline, limit) = (services.settings.inline_result_limit, services.settings.max_result_size);
     if is_light(&result, inline) {
@@ -101,7 +111,7 @@ pub async fn store_result(
         stored_json::flatten_result(&mut value);
         let size = value.to_string().len();
         if size <= inline {
-            return Ok(Ok(StoredResult { value: Some(ResultValue::Inline(value)), size: size as u64 }));
+            return Ok(Ok(StoredResult::new(size as u64, Some(ResultValue::Inline(value)))));
         }
         result = value.into();
     }
@@ -119,7 +129,7 @@ pub async fn store_result(
     let Some(blob) = blob else { return Ok(Err(ResultSizeError { size, limit })) };
     let preview = text[..text.floor_char_boundary(PREVIEW_BYTES)].to_owned();
     services.store.put_blob(blob, text.into_bytes()).await?;
-    Ok(Ok(StoredResult { value: Some(ResultValue::Blob { blob, preview }), size }))
+    Ok(Ok(StoredResult::new(size, Some(ResultValue::Blob { blob, preview }))))
 }
 
 /// Deletes a blob that its execution doesn't refer to. A failure only wastes space, and is logged.
@@ -153,8 +163,6 @@ fn is_heavier(value: &Value, limit: usize) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

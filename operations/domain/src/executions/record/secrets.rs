@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::inherited_secrets::InheritedSecrets;
 use super::mask;
+use super::secret_results::WithheldParts;
 use super::update::update;
 use crate::secrets::external_secrets::Placeholder;
 use crate::secrets::hidden_parts::HiddenParts;
@@ -42,6 +43,9 @@ pub struct ExecutionSecrets {
     /// The paths of the secret settings that parameters have taken as their defaults.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) defaults: BTreeMap<String, String>,
+    /// What the masks in the stored result hide.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) result: Option<WithheldParts>,
 }
 
 impl ExecutionSecrets {

@@ -14,6 +14,7 @@ use super::remote_work;
 use crate::executions::StoredExecution;
 use crate::executions::record::large;
 use crate::executions::record::results::{StoredResult, store_result};
+use crate::executions::record::secret_results::{self, Withheld};
 use crate::executions::record::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
 use crate::executions::record::update::{advance, require_attempt, update_with_output};
 use crate::executions::report::completion_triggers::reports_failure;
@@ -60,17 +61,26 @@ pub async fn finish_with_output(
     last_output: &[OutputChunk],
 ) -> Result<StoredExecution> {
     let needs_post_run = needs_post_run(services, claimed).await?;
+    let mut secrets = secrets.clone();
+    // If the execution's own secrets can't be read, its result is hidden as a whole.
+    secrets.extend(&ExecutionSecrets::open(services, claimed).unwrap_or_default().texts);
+    let encrypts_results = secrets.encrypts_results();
     let (mut result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
     let unconfirmed = hosts_in(&result, outcome.status == Status::Succeeded);
     let has_output = !claimed.action_is_workflow && result.is_object() && claimed.lost_node().is_none();
     let is_stopped = has_output && outcome.status == Status::Canceled;
     let has_note = is_stopped && Box::pin(add_cancellation(services, claimed, &mut result, &unconfirmed)).await?;
-    let failure = if outcome.status.is_failed() {
-        Box::pin(summarize(services, claimed, outcome.status, result.clone(), &found)).await?
+    let Withheld { result, parts, is_refused } = match encrypts_results {
+        true => Box::pin(secret_results::withhold(services, claimed, result, &found)).await?,
+        false => Withheld::nothing(result),
+    };
+    let status = if is_refused && outcome.status == Status::Succeeded { Status::Failed } else { outcome.status };
+    let failure = if status.is_failed() {
+        Box::pin(summarize(services, claimed, status, result.clone(), &found)).await?
     } else {
         None
     };
-    let (status, result) = store_outcome(services, claimed, outcome.status, result).await?;
+    let (status, result) = store_outcome(services, claimed, status, result).await?;
     // A result that is too large leaves only the note.
     let has_note = has_note && status == Status::Canceled;
     let needs_post_run = needs_post_run || reports_failure(services, claimed, status).await?;
@@ -92,6 +102,9 @@ pub async fn finish_with_output(
             || (has_own_result && result.value.is_some())
         {
             result.assign_to(execution);
+            if let Some(parts) = parts.as_ref().filter(|_| !result.is_substitute) {
+                parts.store_in(services, execution)?;
+            }
         } else if let Some(ResultValue::Inline(kept)) = &execution.result {
             execution.result_size = kept.to_string().len() as u64;
             remote_work::name_hosts(execution);
@@ -164,11 +177,8 @@ async fn find_secrets(
     services: &Services,
     execution: &Execution,
     result: Json,
-    secrets: &SecretTexts,
+    secrets: SecretTexts,
 ) -> Result<(Json, SecretTexts)> {
-    let mut secrets = secrets.clone();
-    // If the execution's own secrets can't be read, its result is hidden as a whole.
-    secrets.extend(&ExecutionSecrets::open(services, execution).unwrap_or_default().texts);
     if secrets.is_empty() {
         return Ok((result, secrets));
     }
@@ -204,7 +214,7 @@ async fn store_outcome(
 ) -> Result<(Status, StoredResult)> {
     Ok(match store_result(services, execution, result).await? {
         Ok(stored) => (status, stored),
-        Err(error) => (Status::Failed, StoredResult::inline(json!({"error": error.to_string(), "traceback": ""}))),
+        Err(error) => (Status::Failed, StoredResult::substitute(&error)),
     })
 }
 

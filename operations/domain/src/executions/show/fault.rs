@@ -158,8 +158,10 @@ fn of_action(result: &Value) -> Option<String> {
     let code =
         ["return_code", "exit_code"].iter().find_map(|name| result.get(*name)?.as_i64()).filter(|code| *code != 0);
     let of_output = || {
-        let stdout = code.and(result["stdout"].as_str()).unwrap_or_default();
-        error_line::find(result["stderr"].as_str().unwrap_or_default(), stdout).map(str::to_owned)
+        // The output of a secret script is only a mask.
+        let stream = |name: &str| result[name].as_str().filter(|text| text.trim() != model::schema::MASK);
+        let stdout = code.and(stream("stdout")).unwrap_or_default();
+        error_line::find(stream("stderr").unwrap_or_default(), stdout).map(str::to_owned)
     };
     let of_code = || code.map(|code| format!("Exit code {code}"));
     let of_http = || {

@@ -12,6 +12,7 @@ use store::{Order, Query};
 
 use crate::executions::record::draft;
 use crate::executions::record::mask::ExecutionMask;
+use crate::executions::record::secret_results::{self, Reader};
 use crate::secrets::masking::Masker;
 use crate::{Result, Services};
 
@@ -62,6 +63,7 @@ pub async fn execution_parts(
         Some(ResultValue::Blob { .. }) if options.with_blobs => Some(shared_result(services, execution).await?),
         _ => None,
     };
+    let result = result.map(|result| as_requested(services, execution, result, options.show_secrets)).transpose()?;
     let instance = cause("trigger_instance").map(|cause| mask.trigger_instance(cause.trigger_instance.to_json()));
     Ok(ShownExecution {
         id: execution.id,
@@ -94,6 +96,11 @@ pub async fn execution_parts(
         result: result.map(|result| mask.result(result)).filter(Json::is_truthy),
         children,
     })
+}
+
+/// Adds the encrypted parts to a stored result if secrets are to be shown.
+fn as_requested(services: &Services, execution: &Execution, stored: Json, show_secrets: bool) -> Result<Json> {
+    if show_secrets { secret_results::restore(services, execution, stored, Reader::Administrator) } else { Ok(stored) }
 }
 
 fn unless_empty<T>(json: impl Into<Verbatim<T>>) -> Option<Verbatim<T>> {
@@ -139,7 +146,7 @@ pub async fn liveaction(services: &Services, execution: &Execution) -> Result<Li
 /// Returns the whole result as the API shows it; an empty object if there is none. Secrets in it are masked, unless
 /// `show_secrets` is set or the node masks none.
 pub async fn shown_result(services: &Services, execution: &Execution, show_secrets: bool) -> Result<Json> {
-    let value = shared_result(services, execution).await?;
+    let value = as_requested(services, execution, shared_result(services, execution).await?, show_secrets)?;
     let shown = mask_of(services, execution, show_secrets).await?.result(value);
     Ok(if shown.is_null() { json!({}).into() } else { shown })
 }
@@ -183,7 +190,8 @@ pub(super) async fn mask_of<'a>(
     Ok(ExecutionMask::new(services, execution, action, runner, hides_secrets))
 }
 
-/// Returns the unmasked result, also if it is a blob; null if there is none.
+/// Returns the stored result, also if it is a blob; null if there is none. Only its [encrypted parts](secret_results) are
+/// masked.
 pub async fn shared_result(services: &Services, execution: &Execution) -> Result<Json> {
     match &execution.result {
         None => Ok(Json::default()),

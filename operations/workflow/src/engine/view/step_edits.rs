@@ -5,7 +5,7 @@ use std::time::Duration;
 use model::Object;
 use serde_json::Value;
 
-use crate::steps::{StepAction, StepRequest, parameter_name};
+use crate::steps::{StepAction, StepRequest, pack_files, parameter_name};
 
 /// Parameters of the runners for scripts that a step can't use.
 const UNUSED: [&str; 2] = ["content_version", "parallel"];
@@ -84,6 +84,10 @@ impl EditedStep {
 
     fn unusable(&self, name: &str, value: &Value, runner: &Object, timeout: Option<u64>) -> Option<String> {
         let is_in = |section: &str| self.variables(section).any(|variable| parameter_name(variable) == name);
+        let of_pack = self.fields.as_object().map(pack_files).unwrap_or_default();
+        if of_pack.keys().any(|variable| parameter_name(variable) == name) {
+            return Some("It is a file of the pack. Correct it there, and then re-run the step.".to_owned());
+        }
         if is_in("files") {
             let is_file = model::FileRef::id_in(value).is_some() || value.is_null();
             return (!is_file).then(|| "The value must be an uploaded file.".to_owned());

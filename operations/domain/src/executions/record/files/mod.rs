@@ -1,7 +1,8 @@
 //! Files that executions receive and produce.
 //!
 //! A file's [`content`] is stored once, in blobs. [`links`] tie it to executions: admission links input files, and
-//! runners link output files. Whoever may view an execution may read its files, and a file without links is deleted.
+//! runners link output files. Whoever may view an execution may read its files, except secret ones. A file without
+//! links is deleted.
 
 pub mod content;
 pub mod links;
