@@ -54,6 +54,7 @@ pub fn on_response(world: &World, user: User, path: &str, answer: &Answer) -> Re
 }
 
 pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
+    secrets::on_change(work)?;
     match change {
         Change::Requested => {
             teams::on_request(world, work)?;

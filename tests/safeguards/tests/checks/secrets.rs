@@ -4,9 +4,9 @@ use anyhow::{Result, ensure};
 
 use super::require;
 use crate::node::Answer;
-use crate::scenario::{ROTATED_SECRET, SECRET, User};
+use crate::scenario::{PRINTED_SECRET, ROTATED_SECRET, SECRET, User};
 use crate::simulation::Simulation;
-use crate::world::World;
+use crate::world::{Work, World};
 
 const LISTS: [&str; 8] = [
     "/executions",
@@ -21,10 +21,21 @@ const LISTS: [&str; 8] = [
 
 pub fn on_response(world: &World, user: User, path: &str, answer: &Answer) -> Result<()> {
     let tokens = world.all().filter_map(|work| work.callback_path()?.rsplit('/').next());
-    let mut secrets = [SECRET, ROTATED_SECRET].into_iter().chain(tokens.filter(|token| !path.contains(token)));
+    let mut secrets =
+        [SECRET, ROTATED_SECRET, PRINTED_SECRET].into_iter().chain(tokens.filter(|token| !path.contains(token)));
     let before = secrets.find_map(|secret| answer.text.split_once(secret)).map(|(before, _)| before);
     let excerpt = before.map_or("", |text| &text[text.floor_char_boundary(text.len().saturating_sub(160))..]);
     require!(before.is_none(), "secret-masked", "{user} sees a secret in {path}, after {excerpt}");
+    Ok(())
+}
+
+/// The output of a secret script reaches the later steps, and no stored execution has it in plaintext.
+pub fn on_change(work: &Work) -> Result<()> {
+    let stored = serde_json::to_string(&work.stored)?;
+    require!(!stored.contains(PRINTED_SECRET), "secret-encrypted", "{work} is stored as {stored}");
+    if let Some(got) = work.input.as_ref().and_then(|input| input.note.strip_prefix("has ")) {
+        require!(got.starts_with(PRINTED_SECRET), "secret-passed", "{work} got {got:?}");
+    }
     Ok(())
 }
 

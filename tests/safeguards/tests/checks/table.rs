@@ -5,7 +5,7 @@ use model::{Id, Status};
 use serde_json::Value;
 
 use super::require;
-use crate::scenario::{Cleanup, User};
+use crate::scenario::{Cleanup, SECRET_STEP, User};
 use crate::simulation::Simulation;
 use crate::world::{Work, World};
 
@@ -48,7 +48,7 @@ fn check(world: &World, run: &Work, works: &[&Work], table: &Value) -> Result<()
     let counted =
         table["counts"].as_object().into_iter().flatten().filter_map(|(_, count)| count.as_u64()).sum::<u64>();
     require!(counted == rows.len() as u64, "table-is-true", "{run} miscounts its rows: {table}");
-    for (at, column) in each(&table["columns"]).enumerate() {
+    for (at, column) in each(&table["columns"]).enumerate().filter(|(_, column)| column["path"] != SECRET_STEP) {
         for cell in rows.iter().map(|row| &row["cells"][at]).chain([&column["once"]]) {
             let id = cell["execution"].as_str().and_then(|id| id.parse::<Id>().ok());
             let shown = works.iter().find(|work| Some(work.id) == id);

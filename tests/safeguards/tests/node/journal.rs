@@ -7,7 +7,7 @@ use model::{Execution, Id, Status, Timestamp, TriggerInstance};
 use parking_lot::Mutex;
 use serde::Deserialize;
 
-use crate::scenario::{ALARM, LIST_HOSTS, User};
+use crate::scenario::{ALARM, LIST_HOSTS, SECRET_STEP, User};
 
 /// The things that a stand-in action was given.
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -68,7 +68,7 @@ impl Journal {
     }
 
     fn push_stored(&self, execution: &Execution) {
-        if [ALARM, LIST_HOSTS].contains(&execution.action.as_str()) {
+        if [ALARM, LIST_HOSTS].contains(&execution.action.as_str()) || execution.action.ends_with(SECRET_STEP) {
             return;
         }
         let at = execution.log.last().map_or(execution.start_timestamp, |change| change.timestamp);

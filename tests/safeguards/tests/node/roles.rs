@@ -104,6 +104,7 @@ impl Roles {
     fn spawn_runners(&mut self, workflows: Arc<Workflows>, epoch: u64) {
         let registry = Registry::default()
             .with(stand_in::RUNNER_TYPE, self.stand_in.clone())
+            .with(stand_in::SCRIPT_TYPE, self.stand_in.clone())
             .with(stand_in::REMOTE_TYPE, self.stand_in.clone())
             .with(ORQUESTA, Arc::new(WorkflowRunner::Orquesta(workflows.clone())))
             .with(ACTION_CHAIN, Arc::new(WorkflowRunner::ActionChain(workflows.clone())))
@@ -136,6 +137,7 @@ fn settings(data: &Path) -> Result<Settings> {
             .is_ok_and(|runner| runner["name"] != RUNNER && runner["name"] != REMOTE_RUNNER)
     });
     runner_types.extend([ORQUESTA, ACTION_CHAIN, MISTRAL, stand_in::RUNNER_TYPE, stand_in::REMOTE_TYPE]);
+    runner_types.push(stand_in::SCRIPT_TYPE);
     Ok(Settings {
         pools: [Default::default(), POOL.parse()?].into(),
         runner_types,

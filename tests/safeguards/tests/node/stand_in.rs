@@ -16,13 +16,15 @@ use serde_json::Value;
 use tokio::sync::oneshot;
 
 use super::journal::{Entry, Input, Journal};
-use crate::scenario::{Behavior, LIST_HOSTS, SCRIPT};
+use crate::scenario::{Behavior, LIST_HOSTS, PRINTED_SECRET, SCRIPT};
 
 /// It replaces a real runner, because registration lets only those receive files.
 pub const RUNNER_TYPE: &str = r#"{"name": "local-shell-cmd", "runner_module": "stand_in", "runner_parameters": {}}"#;
 
 pub const REMOTE_TYPE: &str = r#"{"name": "remote-shell-cmd", "runner_module": "stand_in",
     "runner_parameters": {"hosts": {"type": "string"}, "durable": {"type": "boolean"}}}"#;
+
+pub const SCRIPT_TYPE: &str = include_str!("../../../../runners/src/local_shell/local_shell_script.json");
 
 pub struct StandIn {
     journal: Arc<Journal>,
@@ -52,6 +54,11 @@ impl Runner for StandIn {
         let (id, parameters) = (run.execution.id, Value::Object(run.parameters.action.clone()));
         if run.execution.action == LIST_HOSTS {
             return Ok(AttemptOutcome::new(Status::Succeeded, parameters));
+        }
+        if run.action.step_script().is_some() {
+            let file = tokio::fs::read_to_string(parameters["FILE"].as_str().unwrap_or_default()).await?;
+            let result = serde_json::json!({"return_code": 0, "stdout": format!("{PRINTED_SECRET} of {file}")});
+            return Ok(AttemptOutcome::new(Status::Succeeded, result));
         }
         let known = self.journal.scripts.lock().get(&id).copied();
         if known.is_none() {

@@ -97,11 +97,24 @@ fn as_steps(workflow: &Workflow, document: &Value) -> Option<Value> {
             file[key] = json!(steps);
         }
     }
+    if workflow.secret_script {
+        add_secret_script(&mut file);
+    }
     if let Some(timeout) = workflow.timeout {
         file["timeout"] = json!(timeout);
     }
     let text = file.to_string().replace("item(i)", "item");
     serde_json::from_str(&text.replace("<% ctx", "{{ ").replace("<%", "{{").replace("%>", "}}")).ok()
+}
+
+fn add_secret_script(file: &mut Value) {
+    let Some(steps) = file["steps"].as_array_mut() else { return };
+    for step in steps.iter_mut() {
+        if let Some(Value::String(note)) = step.pointer_mut("/input/note") {
+            note.insert_str(0, &format!("has {{{{ steps.{SECRET_STEP}.stdout }}}}, "));
+        }
+    }
+    steps.insert(0, json!({"name": SECRET_STEP, "secret": true, "files": {"FILE": SCRIPT}, "run": "stand-in"}));
 }
 
 fn successors<'a>(workflow: &'a Workflow, name: &str, on_failure: bool) -> Option<Vec<&'a String>> {

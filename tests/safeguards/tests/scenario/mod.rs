@@ -29,6 +29,9 @@ pub use user::User;
 
 /// The value of every secret parameter and setting.
 pub const SECRET: &str = "marked-secret-7f3a";
+/// The name of a script with `secret: true`. It prints [`PRINTED_SECRET`] and its pack's [`SCRIPT`].
+pub const SECRET_STEP: &str = "make_secret";
+pub const PRINTED_SECRET: &str = "printed-secret-91c4";
 /// The start of each secret that steps replace. Masking one of them doesn't hide the next.
 pub const ROTATED_SECRET: &str = "rotated-secret";
 /// A plain setting that `db.restore` reads into a variable, and passes to nothing.
