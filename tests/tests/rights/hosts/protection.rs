@@ -115,6 +115,15 @@ async fn no_action_logs_in_to_a_protected_host_without_consent() -> Result<()> {
         site.decide("reject", &["web1"], "").await?;
         assert_has(&site.ends(&id, "failed", "").await["result"], "Not approved. Rejected by st2admin");
     }
+    let playbook = json!({"playbook": site.path("site.yml"), "hosts": "group:web"});
+    let id = site.admin.run("core.playbook", playbook).await?;
+    site.decide("reject", &["web1", "web2"], "").await?;
+    site.ends(&id, "failed", "").await;
+    // One approval expires, and the other is withdrawn.
+    site.protect("brief", "host:web2", APPROVAL, json!({"ttl": 0.005})).await?;
+    assert_has(&site.ends(&site.mark_on("host:web2").await?, "failed", "").await["result"], "Not approved. Expired");
+    site.open(0).await;
+    site.st2("policy delete default.brief")?;
     let canceled = site.mark_on("group:prod").await?;
     site.open(1).await;
     site.st2(&format!("execution cancel {canceled}"))?;
@@ -196,7 +205,17 @@ async fn a_run_asks_once_for_its_protected_hosts() -> Result<()> {
     site.workflow("items", json!({"tasks": {"a": items}}))?;
     site.workflow("parallel", json!({"tasks": {"a": on("host:web1"), "b": on("host:web2")}}))?;
     site.workflow("exempt", json!({"tasks": {"a": on("host:web1")}}))?;
-    site.st2("pack install ./ops")?;
+    let input = json!({"hosts": "host:web1", "cmd": site.mark()});
+    let chain = json!({"chain": [{"name": "a", "ref": "core.remote", "parameters": input}]});
+    let mistral = json!({"version": "2.0", "old.mistral": {"type": "direct", "tasks": {"a": on("host:web1")}}});
+    site.write("old/pack.yaml", e2e::repo::manifest("old", "1.0.0", ""))?;
+    for (name, runner, definition) in [("chain", "action-chain", chain), ("mistral", "mistral-v2", mistral)] {
+        let file = format!("workflows/{name}.yaml");
+        site.write(&format!("old/actions/{file}"), format!("{definition:#}"))?;
+        let action = json!({"name": name, "runner_type": runner, "entry_point": file});
+        site.write(&format!("old/actions/{name}.yaml"), action)?;
+    }
+    site.st2("pack install ./ops ./old")?;
     site.protect("prod", "group:prod", APPROVAL, json!({"exempt": ["ops.exempt"]})).await?;
 
     // A draft only has the name of the exempt workflow.
@@ -225,6 +244,11 @@ async fn a_run_asks_once_for_its_protected_hosts() -> Result<()> {
         site.decide("approve", &["web1", "web2"], before).await?;
         site.ends(&id, "succeeded", after).await;
     }
+    for action in ["old.chain", "old.mistral"] {
+        let id = site.admin.run(action, json!({})).await?;
+        site.decide("approve", &["web1"], "").await?;
+        site.ends(&id, "succeeded", "1").await;
+    }
     let id = site.admin.run("ops.further", json!({})).await?;
     site.decide("approve", &["web1"], "").await?;
     site.decide("reject", &["web2"], "1").await?;
@@ -235,6 +259,7 @@ async fn a_run_asks_once_for_its_protected_hosts() -> Result<()> {
 
     let id = site.admin.run("ops.exempt", json!({})).await?;
     site.ends(&id, "succeeded", "1").await;
+    site.ends(&site.rerun(&id, json!({})).await?, "succeeded", "1").await;
     let edited = site.rerun(&id, json!({"tasks": ["a"], "input": {"a": {"hosts": "host:web2"}}})).await?;
     site.decide("reject", &["web2"], "").await?;
     site.ends(&edited, "failed", "").await;
