@@ -133,9 +133,9 @@ test-dist: ## Check that the packages are reproducible and that `cargo install` 
 	@scripts/test-dist.sh
 	@scripts/test-cargo-install.sh
 
-safeguards: deps ## Search for violations of the safeguards with new seeds (MINUTES=20)
+safeguards: deps ## Search for violations of the safeguards with new seeds (MINUTES=20 for each model)
 	. scripts/cargo.sh && SQUALL_TEST_MINUTES=$(MINUTES) \
-		$(CARGO) test --workspace --locked --test safeguards -- --ignored --nocapture --exact new_seeds
+		$(CARGO) test --workspace --locked --test safeguards -- --ignored --nocapture --test-threads 1 new_seeds
 
 test-versions: ## Run the tests of each server with its oldest and newest version (SERVERS="redis postgres")
 	@scripts/deps.sh test

@@ -5,6 +5,7 @@
 
 mod checks;
 mod node;
+mod protection;
 mod scenario;
 mod search;
 mod simulation;

@@ -13,9 +13,12 @@ use crate::steps;
 use crate::world::World;
 
 /// Simulated time after each request, which covers the short delays by which the roles batch their work.
-const STEP_TIME: Duration = Duration::from_millis(250);
+pub const STEP_TIME: Duration = Duration::from_millis(250);
 /// Simulated time in which recovery takes over the work that a crash has interrupted.
 pub const RECOVERY_TIME: Duration = Duration::from_secs(20);
+
+/// Nodes in one process share some locks, and the clock of one would advance while it waits for another.
+pub static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
 #[derive(Default)]
 pub struct Report {
@@ -39,8 +42,6 @@ pub struct Simulation<'a> {
 }
 
 pub fn run(scenario: &Scenario) -> Report {
-    // Nodes in one process share some locks, and the clock of one would advance while it waits for another.
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _turn = ONE_AT_A_TIME.lock();
     let mut report = Report::default();
     let world = World::new(scenario);

@@ -12,7 +12,7 @@ pub struct File {
     pub text: String,
 }
 
-fn file(path: &str, text: impl fmt::Display) -> File {
+pub fn file(path: &str, text: impl fmt::Display) -> File {
     File { path: format!("{path}.yaml"), text: format!("{text:#}") }
 }
 
@@ -20,7 +20,7 @@ fn pack_and_name(reference: &str) -> (&str, &str) {
     reference.split_once('.').unwrap_or_default()
 }
 
-fn manifest(name: &str, edition: u8) -> File {
+pub fn manifest(name: &str, edition: u8) -> File {
     let mut pack = json!({"ref": name, "name": name, "description": name, "version": "1.0.0", "author": "Squall"});
     pack["edition"] = json!(edition);
     file("pack", pack)

@@ -23,7 +23,7 @@ pub use definitions::definition;
 pub use generate::generate;
 pub use pack::*;
 pub use setup::{Pack, Part, Setup, Switch};
-pub use shrink::shrink;
+pub use shrink::{prune, shrink};
 pub use step::{Alert, Control, EDITABLE, Edit, Step, Way};
 pub use user::User;
 
