@@ -15,6 +15,9 @@
 - gates: [DURABLE_SCRIPTS]
   feature: "[Scripts that outlive their node](../guides/durable-scripts.md)"
   until: Steps and commands with `durable` end with their node.
+- gates: [LIST_CLEANUP]
+  feature: "[`on_failure` and `finally` beside a nested list](../reference/steps.md#cleanup-for-each-item)"
+  until: A workflow that has them fails before its first step.
 - gates: [HOST_POLICIES]
   feature: "[Approvals and windows on hosts](../reference/policies.md#protect-hosts)"
   until: >-

@@ -21,6 +21,7 @@ PAGE = "docs/reference/steps.md"
 SCHEMA = ROOT / "operations/workflow/src/steps/schema.yaml"
 # The keys under other headings are those of a step.
 FILE_SECTION = "The file"
+LISTS = ("steps", "on_failure", "finally")
 ENTRY = re.compile(r"^### `([\w.]+)`\n(.*?)(?=^##|\Z)", re.MULTILINE | re.DOTALL)
 SUMMARY = re.compile(r"\n\*\*Type:\*\* (?P<types>[a-z, ]+)\. \*\*(?:(?P<required>Required\.\*\*)|Default:\*\* \S.*)\n")
 # The page's names of types that JSON Schema doesn't have.
@@ -78,8 +79,8 @@ def has_path(value: Any, path: str) -> bool:
 
 
 def uses(file: dict[str, Any], key: Key) -> bool:
-    steps = [step for section in ("steps", "on_failure", "finally") for step in file.get(section, [])]
-    nested = [inner for step in steps for inner in step.get("steps", [])]
+    steps = [step for section in LISTS for step in file.get(section, [])]
+    nested = [inner for step in steps for section in LISTS for inner in step.get(section, [])]
     return any(has_path(value, key.path) for value in ([file] if key.is_of_file else steps + nested))
 
 

@@ -50,6 +50,9 @@ pub(super) async fn control_request(
     let message = match operation {
         ControlOperation::Pause if execution.pause.is_some() => message::explicit_pause(request, now),
         ControlOperation::Cancel if skips_cleanup(execution) => message::forced_cancel(request, now),
+        ControlOperation::Cancel if execution.cancel_mode == CancelMode::Timeout => {
+            message::timeout_cancel(request, now)
+        }
         _ => message::control(request, operation, now),
     };
     Ok(Some((head.id, message)))

@@ -106,9 +106,14 @@ impl Workflows {
         let tasks = document.root().get("tasks").and_then(Value::as_object);
         let has_pool = tasks.is_some_and(|tasks| tasks.values().any(|task| task.get("pool").is_some()));
         domain::executions::pools::require_support(run.services, has_pool)?;
-        if Program::from_document(&document).definition.has_extensions() {
+        let program = Program::from_document(&document);
+        if program.definition.has_extensions() {
             run.services.require(domain::Feature::WORKFLOW_EXTENSIONS)?;
         }
+        if program.definition.lists_with_cleanup().next().is_some() {
+            run.services.require(domain::Feature::LIST_CLEANUP)?;
+        }
+        drop(program);
         let unknown = unknown_tasks(&document, run.parameters.runner.get("notify"));
         if !unknown.is_empty() {
             return Err(HandoffError::refused(&format!(

@@ -6,7 +6,7 @@ use domain::executions::record::{marks, secret_results, unfinished};
 use domain::executions::run::remote_work;
 use domain::executions::show::{failure, view};
 use domain::{Feature, Result, Services};
-use model::execution::{HiddenFailure, PauseOrigin};
+use model::execution::{CancelMode, HiddenFailure, PauseOrigin};
 use model::origin::Marks;
 use model::{Execution, Id, Resource as _, Status, Timestamp};
 use serde_json::Value;
@@ -43,6 +43,9 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
     }
     if task.status == Status::Canceled {
         Box::pin(failure::pass_to_workflow(services, task)).await?;
+        if Box::pin(is_stopped_by_timeout(services, task)).await? {
+            notices.push(message::timeout_cancel(task.id, now));
+        }
         // The status of a task that hasn't started names the policy itself.
         if let Some(HiddenFailure { policy: Some(policy), .. }) = task.hidden_failure.as_deref() {
             let reason = format!("Canceled by policy {policy}, in a nested workflow.");
@@ -52,6 +55,14 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
     let status = status_message(services, task, obstacle::find(services, task).await?, now);
     notices.extend(message::with_notes(origin, status));
     Ok(notices)
+}
+
+/// Returns `true` for a step that was canceled before its start, because its nested list has timed out. The list may hear of
+/// that step before it hears of the timeout, and would then skip `on_failure`.
+async fn is_stopped_by_timeout(services: &Services, task: &Execution) -> Result<bool> {
+    let Some(parent) = task.parent.filter(|_| task.attempt == 0) else { return Ok(false) };
+    let list = services.store.read::<Execution>(parent).await?;
+    Ok(list.is_some_and(|list| list.cancel_mode == CancelMode::Timeout && list.registered_action() != list.action))
 }
 
 /// Returns the message that tells a workflow of the status of its child execution.

@@ -61,15 +61,14 @@ impl Rerun {
             restarts: self.restarts.iter().filter_map(rest).collect(),
         };
         match part.restarts.iter().find(|step| TaskPath::parse(step).rest.is_none()).cloned() {
-            Some(step) => Self {
-                tasks: vec![step.clone()],
-                reset: vec![step],
-                is_failed_only: false,
-                restarts: Vec::new(),
-                ..part
-            },
+            Some(step) => part.restarted_at(step),
             None => part,
         }
+    }
+
+    /// Returns a re-run that starts again at a step, with all its items and hosts.
+    pub(super) fn restarted_at(self, step: String) -> Self {
+        Self { tasks: vec![step.clone()], reset: vec![step], is_failed_only: false, restarts: Vec::new(), ..self }
     }
 
     pub(super) fn into_message(self, (task, route, item): Place) -> NestedRerun {
@@ -125,14 +124,19 @@ impl Workflows {
             return Ok(parts);
         }
         let before = budget::Budget::mark();
+        let cleaning_lists = Box::pin(self.lists_with_cleanup(rerun.original)).await?;
+        before.refund();
         // A later re-run may have completed further hosts.
         let run = if rerun.is_failed_only { self.head_behind(rerun.original).await?.execution } else { rerun.original };
         for (place, child) in self.children(run).await? {
             let mut part = rerun.within(&place, child.id);
             if child.is_orquesta && !part.tasks.is_empty() {
-                // An item that was named starts exactly where it was told to.
+                // An item that was named starts where it was told to, unless its cleanup has run.
                 if place.2.is_some() && rerun.paths().any(|path| path.task == place.0 && path.item.is_none()) {
                     part.tasks = starting_points(&self.task_instances(child.id).await?, &part);
+                }
+                if cleaning_lists.contains(&place.0) {
+                    part = Box::pin(self.restart_after_cleanup(part)).await?;
                 }
             } else if rerun.is_failed_only && child.has_hosts && !child.has_succeeded {
                 part.tasks.clear();

@@ -92,6 +92,17 @@ impl Workflows {
                     let (place, name) = ((task.to_string(), *route, item), TaskPath::spell(task, item));
                     before.refund();
                     if let Some(part) = parts.get(&place).filter(|part| !part.tasks.is_empty()) {
+                        // Only a restart resets a step that the request doesn't name.
+                        let is_restart =
+                            !part.reset.is_empty() && part.reset != rerun.within(&place, part.original).reset;
+                        if is_restart {
+                            let warning = format!(
+                                "The cleanup of \"{above}{task}\" has run, so that list starts again at its first step."
+                            );
+                            if !preview.warnings.contains(&warning) {
+                                preview.warnings.push(warning);
+                            }
+                        }
                         self.preview(part, &format!("{above}{name}."), preview).await?;
                         continue;
                     }

@@ -81,6 +81,39 @@ fn cases_pass_or_explain_their_failure() -> Result<()> {
 }
 
 #[test]
+fn nested_steps_run_with_their_cleanup() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let pack = folder.path();
+    write(pack, "pack.yaml", &e2e::repo::manifest("ops", "1.0.0", "edition: 2\n"))?;
+    let workflow = "name: patch
+steps:
+  - name: patch
+    for_each: [a, b, c]
+    max_failures: 1
+    timeout: 1h
+    steps: [{name: drain, run: x}, {name: upgrade, run: x}]
+    on_failure: [{name: undo, run: x, env: {HOST: '{{ item }}', WHY: '{{ outcome().status }}'}}]
+    finally: [{name: enable, run: x, env: {HOST: '{{ item }}'}}]
+";
+    write(pack, "actions/patch.yaml", workflow)?;
+    let cases = [
+        ("upgrade, item_id: 1, status: failed", "succeeded", "[{env: {HOST: b, WHY: failed}}]", "[{}, {}, {}]"),
+        ("enable, item_id: 0, status: failed", "failed", "[]", "[{env: {HOST: a}}]"),
+        ("upgrade, item_id: 1, duration: 2h", "failed", "[{env: {HOST: b, WHY: timeout}}]", "[{}, {}]"),
+        ("patch, item_id: 0, status: failed", "succeeded", "[]", "[{env: {HOST: b}}, {env: {HOST: c}}]"),
+    ];
+    for (number, (mock, status, undo, enable)) in cases.into_iter().enumerate() {
+        let test = format!(
+            "workflow: actions/patch.yaml\nmock_action_executions: [{{task_id: {mock}}}]\n\
+             expected_workflow_status: {status}\nexpected_task_inputs: {{undo: {undo}, enable: {enable}}}\n"
+        );
+        write(pack, &format!("tests/workflows/{number}.yaml"), &test)?;
+    }
+    expect(pack, "test . -c", 0, &["5 of 5 tasks", "4 passed, 0 failed"]);
+    Ok(())
+}
+
+#[test]
 fn demo_is_fully_tested() {
     expect(&source("../../../packs"), "test demo -c", 0, &["3 of 3 tasks, 2 of 2 transitions", "5 passed"]);
 }

@@ -130,7 +130,7 @@ fn reaches_host(steps: &[Step], outer: &Taint) -> bool {
         taint.spread(&Vec::from_iter(step.for_each.clone().map(|items| ("item".to_owned(), items))));
         match &step.body {
             Body::Run { fields, .. } => fields.get("host").is_some_and(|host| taint.reaches(host)),
-            _ => reaches_host(step.nested(), &taint),
+            _ => step.lists().any(|(_, nested)| reaches_host(nested, &taint)),
         }
     })
 }

@@ -89,6 +89,7 @@ impl Feature {
     pub const LASTING_HOST_LOCKS: Self = Self { name: "Locks that outlast their runs, and turns of tasks", since: 11 };
     pub const HOST_POLICIES: Self = Self { name: "Policies on hosts and groups", since: 11 };
     pub const RESTARTS: Self = Self { name: "Starting items again after a rollback", since: 11 };
+    pub const LIST_CLEANUP: Self = Self { name: "Cleanup beside a nested list of steps", since: 11 };
     pub const MARKS: Self = Self { name: "The marks of callers' values", since: 11 };
     pub const SECRET_SCRIPTS: Self = Self { name: "Scripts with secret: true", since: 11 };
     pub const PACK_FILES: Self = Self { name: "A pack's file in the files of a step", since: 11 };

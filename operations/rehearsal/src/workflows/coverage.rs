@@ -1,10 +1,10 @@
 //! The tasks and transitions that tests have taken.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use api::workflow_tests::{MissedTransition, WorkflowCoverage};
-use workflow::orquesta::{Conductor, Definition};
+use workflow::orquesta::{Conductor, Task};
 
 /// The positions of the transitions that fired, for each task that ran.
 #[derive(Debug, Default)]
@@ -25,9 +25,9 @@ impl Coverage {
         }
     }
 
-    pub fn report(&self, definition: &Definition) -> WorkflowCoverage {
+    pub fn report(&self, tasks: &BTreeMap<&String, &Task>) -> WorkflowCoverage {
         let (mut missed_tasks, mut missed_transitions) = (Vec::new(), Vec::new());
-        for (name, task) in &definition.tasks {
+        for (&name, task) in tasks {
             let taken = self.0.get(name.as_str());
             if taken.is_none() {
                 missed_tasks.push(name.clone());
@@ -40,7 +40,7 @@ impl Coverage {
                 targets: next.targets.clone(),
             }));
         }
-        let transitions = definition.tasks.values().map(|task| task.next.len()).sum();
-        WorkflowCoverage { tasks: definition.tasks.len(), transitions, missed_tasks, missed_transitions }
+        let transitions = tasks.values().map(|task| task.next.len()).sum();
+        WorkflowCoverage { tasks: tasks.len(), transitions, missed_tasks, missed_transitions }
     }
 }

@@ -4,6 +4,8 @@
 //! names, before any of their successors starts. An action whose mock has an `order` or a `duration` stays running
 //! instead. Only delays and durations move the clock.
 
+mod lists;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,9 +18,10 @@ use model::execution::UntrustedData;
 use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::{Id, Json, Object, Status, Timestamp};
 use serde_json::{Value, json};
-use workflow::orquesta::{ActionRequest, Conductor, Env, ErrorEntry, Identity, TaskEvent, TaskRequest};
+use workflow::orquesta::{ActionRequest, Conductor, Env, ErrorEntry, Identity, Program, TaskEvent, TaskRequest};
 use workflow::steps::{StepAction, StepRequest};
 
+use self::lists::EnteredList;
 use super::admission::{ApprovalRequest, admit};
 use super::mocks::{Mock, Mocks};
 use super::{TestedWorkflow, inquiries, parameters, waits};
@@ -33,6 +36,8 @@ const MAX_ROUNDS: usize = 10_000;
 #[derive(Debug)]
 pub(crate) struct Rehearsal {
     pub conductor: Conductor,
+    /// One for each item of a nested list whose steps have run.
+    pub lists: Vec<Conductor>,
     /// In the order in which they started.
     pub calls: Vec<Call>,
     /// Positions of the mocks that applied.
@@ -81,9 +86,23 @@ pub(super) fn run(
     if !conductor.status().is_completed() {
         conductor.request_status(Status::Running.into()).map_err(|error| error.to_string())?;
     }
-    let rehearsal = Rehearsal { conductor, calls: Vec::new(), used_mocks: BTreeSet::new() };
+    let rehearsal = Rehearsal { conductor, lists: Vec::new(), calls: Vec::new(), used_mocks: BTreeSet::new() };
     let has_untrusted_results = is_untrusted || pack.behavior.has_untrusted_results;
-    Driver { pack, workflow, user, mocks, keys, env, has_untrusted_results, rehearsal, running: BTreeMap::new() }.run()
+    let mut driver = Driver {
+        pack,
+        workflow,
+        user,
+        mocks,
+        keys,
+        env,
+        has_untrusted_results,
+        rehearsal,
+        running: BTreeMap::new(),
+        detailed_lists: workflow.detailed_lists(test),
+        entered: None,
+    };
+    driver.run()?;
+    Ok(driver.rehearsal)
 }
 
 /// Task, route and outcome.
@@ -101,10 +120,13 @@ struct Driver<'a> {
     rehearsal: Rehearsal,
     /// The outcomes of actions that stay running, by `order`, the time of their end, and the number of the call.
     running: BTreeMap<(u32, Timestamp, usize), RunningAction>,
+    /// The nested lists whose steps run, unless the list itself has a mock.
+    detailed_lists: BTreeMap<&'a str, &'a Arc<Program>>,
+    entered: Option<EnteredList>,
 }
 
 impl Driver<'_> {
-    fn run(mut self) -> Result<Rehearsal> {
+    fn run(&mut self) -> Result<()> {
         let mut rounds = 0;
         loop {
             budget::check_time().map_err(|limit| limit.to_string())?;
@@ -140,25 +162,46 @@ impl Driver<'_> {
         if conductor.status().is_completed() && conductor.has_begun() {
             conductor.render_output(self.env);
         }
-        Ok(self.rehearsal)
+        Ok(())
+    }
+
+    /// Returns a number that orders the running actions by their starts.
+    const fn next_number(&self) -> usize {
+        self.rehearsal.calls.len() + self.rehearsal.lists.len()
     }
 
     /// Moves the clock forward. If a deadline comes first, stops there, cancels what has timed out, and returns `false`.
     fn advance_time(&mut self, to: Timestamp) -> bool {
-        let deadline = self.rehearsal.conductor.next_deadline().filter(|deadline| *deadline <= to);
+        let deadlines = self.rehearsal.conductor.next_deadline().into_iter().chain(self.outer_deadline());
+        let deadline = deadlines.min().filter(|deadline| *deadline <= to);
         self.env.now = self.env.now.max(deadline.unwrap_or(to));
         self.keys.set_time(self.env.now);
         let Some(deadline) = deadline else { return true };
+        if self.outer_deadline() == Some(deadline) {
+            self.stop_list();
+            return false;
+        }
         let expired = self.rehearsal.conductor.expire(deadline, self.env);
         for (key, (task, route, event)) in std::mem::take(&mut self.running) {
             if expired.includes(&task, route) {
-                let item = if let TaskEvent::Item { item, .. } = event { Some(item) } else { None };
-                self.apply(&task, route, TaskEvent::new(item, Status::Canceled.into(), None));
+                self.cancel(&task, route, &event);
             } else {
                 self.running.insert(key, (task, route, event));
             }
         }
         false
+    }
+
+    /// Cancels a running action, which would have ended with this event.
+    fn cancel(&mut self, task: &Arc<str>, route: u32, event: &TaskEvent) {
+        let (item, result) = match event {
+            TaskEvent::Item { item, result, .. } => (Some(*item), result.as_ref()),
+            TaskEvent::Action { result, .. } => (None, result.as_ref()),
+            TaskEvent::Command(_) => (None, None),
+        };
+        // A canceled list still reports how its cleanup has ended.
+        let result = result.filter(|_| self.rehearsal.conductor.is_list_with_cleanup(task)).cloned();
+        self.apply(task, route, TaskEvent::new(item, Status::Canceled.into(), result));
     }
 
     fn start(&mut self, TaskRequest { id: task, route, actions, items_count, .. }: TaskRequest) -> Result<()> {
@@ -176,6 +219,9 @@ impl Driver<'_> {
     fn call(&mut self, task: &Arc<str>, route: u32, request: ActionRequest) -> Result<()> {
         let ActionRequest { action, input, origins, item, pool, .. } = request;
         let mut input = input.bounded_value().map_err(|limit| limit.to_string())?.into_owned();
+        if let Some(program) = self.detailed_lists.get(&**task).filter(|_| !self.mocks.has(task, item)) {
+            return self.run_list((task, route), item, Arc::clone(program), &input);
+        }
         let plan = action.as_str().and_then(|action| self.pack.actions.get(action)).map(Arc::as_ref);
         let checked = domain::executions::pools::check_setting(pool.as_deref()).map_err(|error| error.to_string());
         let admitted = checked.and_then(|()| self.check(task, plan, &mut input));
@@ -194,7 +240,7 @@ impl Driver<'_> {
             conductor.distrust_task(task);
         }
         let seq = conductor.find_task(task, route).map_or(0, |(seq, _)| seq);
-        let mock = self.mocks.take(task, route, item, seq);
+        let mock = self.mocks.take(task, route, self.entered.and_then(|list| list.item).or(item), seq);
         let (status, result) = match &mock {
             _ if error.is_some() => (Status::Failed, Some(Json::from(json!({"error": error})))),
             Some(mock) => self
@@ -217,7 +263,7 @@ impl Driver<'_> {
         let event = TaskEvent::new(item, status.into(), Some(result.unwrap_or_default()));
         if (order.is_some() || duration.is_some()) && !action.is_null() {
             let end = self.env.now.saturating_add(duration.unwrap_or_default());
-            self.running.insert((order.unwrap_or(0), end, self.rehearsal.calls.len()), (task.clone(), route, event));
+            self.running.insert((order.unwrap_or(0), end, self.next_number()), (task.clone(), route, event));
         } else {
             self.apply(task, route, event);
         }

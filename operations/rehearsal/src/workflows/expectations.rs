@@ -6,7 +6,7 @@ use api::test_files::{ExpectedInputs, WorkflowTest};
 use api::workflow_tests::TestFailure;
 use model::Object;
 use serde_json::{Value, json};
-use workflow::orquesta::{COMMANDS, InspectionFault, Status, TaskState};
+use workflow::orquesta::{COMMANDS, Conductor, InspectionFault, Status, TaskState};
 
 use super::Rehearsal;
 use crate::compare::{compare, compare_listed, failure, keep_listed};
@@ -88,11 +88,14 @@ fn check_inputs(task: &str, expected: &ExpectedInputs, rehearsal: &Rehearsal) ->
 /// Returns the reasons why a workflow has failed or waits.
 fn explain(rehearsal: &Rehearsal) -> Option<String> {
     let state = rehearsal.conductor.state();
-    if let Some(task) = state.tasks.iter().find(|task| task.status.is_held()).filter(|_| !state.status.is_abended()) {
+    let all = || rehearsal.lists.iter().map(Conductor::state).chain([state]);
+    if let Some(task) =
+        all().flat_map(|state| &state.tasks).find(|task| task.status.is_held()).filter(|_| !state.status.is_abended())
+    {
         return Some(format!("The task \"{}\" waits for a response. Add a mock with \"response\" for it.", task.id));
     }
     let mut text = state.status.is_abended().then(|| "The workflow's errors:".to_owned())?;
-    for error in &state.errors {
+    for error in all().flat_map(|state| &state.errors) {
         let task = error.task_id.as_ref().map(|task| format!("{task}: ")).unwrap_or_default();
         text.push_str(&format!("\n  {task}{}", error.message));
         text.extend(json!(error)["result"]["error"].as_str().map(|reason| format!(" {reason}")));

@@ -40,6 +40,11 @@ impl<'a> Mocks<'a> {
         Ok(all)
     }
 
+    /// Returns `true` if a mock is left for a task or for its item.
+    pub fn has(&self, task: &Arc<str>, item: Option<u32>) -> bool {
+        self.0.get(&(task.clone(), item)).is_some_and(|mocks| mocks.iter().any(|mock| mock.remaining > 0))
+    }
+
     /// Uses the first mock that applies. One for this position of the task sequence takes precedence.
     pub fn take(&mut self, task: &Arc<str>, route: u32, item: Option<u32>, seq: u32) -> Option<Mock<'a>> {
         let mocks = self.0.get_mut(&(task.clone(), item))?;
@@ -53,7 +58,7 @@ impl<'a> Mocks<'a> {
 
 fn check(workflow: &TestedWorkflow, mock: &MockExecution) -> Result<()> {
     let name = &mock.task_id;
-    match (workflow.task(name)?.with.is_some(), mock.item_id) {
+    match (workflow.has_items(name)?, mock.item_id) {
         (true, None) => return Err(format!("the task \"{name}\" has items, so its mocks require item_id")),
         (false, Some(_)) => return Err(format!("the task \"{name}\" has no items, so item_id doesn't apply")),
         _ => {}

@@ -9,6 +9,7 @@ mod mocks;
 mod parameters;
 mod waits;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::test_files::WorkflowTest;
@@ -31,6 +32,8 @@ pub(crate) struct TestedWorkflow {
     /// Path in the pack.
     file: String,
     program: Arc<Program>,
+    /// Its nested lists of steps, by name.
+    lists: BTreeMap<String, Arc<Program>>,
     faults: Vec<InspectionFault>,
     coverage: Coverage,
 }
@@ -52,7 +55,12 @@ impl TestedWorkflow {
             }
             Source::Chain(_) | Source::Mistral(_) => return Err(format!("{file} is not an Orquesta workflow")),
         };
-        Ok(Self { file: file.to_owned(), program, faults, coverage: Coverage::default() })
+        let list = |(name, task): (&String, &Task)| {
+            let document = task.step.as_ref()?.nested_list()?.with_file(file);
+            Some((name.clone(), Program::from_document(&document)))
+        };
+        let lists = program.definition.tasks.iter().filter_map(list).collect();
+        Ok(Self { file: file.to_owned(), program, lists, faults, coverage: Coverage::default() })
     }
 
     /// Runs a test, and returns the expectations that it doesn't meet.
@@ -64,7 +72,7 @@ impl TestedWorkflow {
         }
         let keys = TestKeys::for_workflow(pack, test.datastore.as_ref(), test);
         let rehearsal = self.rehearse(pack, test, &keys)?;
-        self.coverage.add(&rehearsal.conductor);
+        rehearsal.lists.iter().chain([&rehearsal.conductor]).for_each(|conductor| self.coverage.add(conductor));
         for name in test.expected_task_inputs.iter().flat_map(|inputs| inputs.keys()) {
             self.task(name).map_err(|error| format!("expected_task_inputs: {error}"))?;
         }
@@ -91,14 +99,38 @@ impl TestedWorkflow {
         Err(format!("{} is invalid:{}", self.file, self.faults.iter().map(line).collect::<String>()))
     }
 
+    /// Returns a task, or a step of a nested list.
     pub fn task(&self, name: &str) -> Result<&Task> {
-        let tasks = &self.program.definition.tasks;
-        let advice = || suggestion(name, tasks.keys().map(String::as_str));
-        tasks.get(name).ok_or_else(|| format!("the workflow has no task \"{name}\".{}", advice()))
+        let all = || std::iter::once(&self.program).chain(self.lists.values()).map(|program| &program.definition.tasks);
+        let advice = || suggestion(name, all().flat_map(BTreeMap::keys).map(String::as_str));
+        all()
+            .find_map(|tasks| tasks.get(name))
+            .ok_or_else(|| format!("the workflow has no task \"{name}\".{}", advice()))
+    }
+
+    /// Returns `true` if a task has items, or is a step of a nested list that has.
+    fn has_items(&self, name: &str) -> Result<bool> {
+        let around = self.lists.iter().find(|(_, list)| list.definition.tasks.contains_key(name));
+        Ok(self.task(name)?.with.is_some()
+            || around.is_some_and(|(list, _)| self.program.definition.tasks[list].with.is_some()))
+    }
+
+    /// Returns the nested lists that have a cleanup, and those of which a test names a step.
+    fn detailed_lists(&self, test: &WorkflowTest) -> BTreeMap<&str, &Arc<Program>> {
+        let mocked = test.mock_action_executions.iter().flatten().map(|mock| &mock.task_id);
+        let inputs = test.expected_task_inputs.iter().flat_map(|inputs| inputs.keys());
+        let pools = test.expected_task_pools.iter().flat_map(|pools| pools.keys());
+        let named = Vec::from_iter(mocked.chain(inputs).chain(pools));
+        let is_detailed = |list: &Program| {
+            !list.definition.cleanup.is_empty() || named.iter().any(|name| list.definition.tasks.contains_key(*name))
+        };
+        self.lists.iter().filter(|(_, list)| is_detailed(list)).map(|(name, list)| (name.as_str(), list)).collect()
     }
 
     /// Returns `None` if the definition is invalid.
     pub fn coverage(&self) -> Option<WorkflowCoverage> {
-        self.faults.is_empty().then(|| self.coverage.report(&self.program.definition))
+        let lists = self.lists.values().filter(|list| !list.definition.cleanup.is_empty());
+        let tasks = std::iter::once(&self.program).chain(lists).flat_map(|program| &program.definition.tasks);
+        self.faults.is_empty().then(|| self.coverage.report(&tasks.collect()))
     }
 }

@@ -61,7 +61,7 @@ impl Bench {
     }
 
     fn control(&mut self, operation: ControlOperation) {
-        self.take(MessageBody::Control { operation, is_explicit: true, is_forced: false });
+        self.take(MessageBody::Control { operation, is_explicit: true, is_forced: false, is_timeout: false });
     }
 
     fn names(&self) -> Vec<&str> {
@@ -297,7 +297,12 @@ fn oversized_chain_state_fails_with_reason_only() {
     bench.ends(Status::Succeeded, json!({"result": 7}));
     bench.chain.fail(
         Id::of_content(b"x"),
-        &MessageBody::Control { operation: ControlOperation::Pause, is_explicit: true, is_forced: false },
+        &MessageBody::Control {
+            operation: ControlOperation::Pause,
+            is_explicit: true,
+            is_forced: false,
+            is_timeout: false,
+        },
         "too large",
         NOW,
     );

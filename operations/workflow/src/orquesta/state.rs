@@ -56,6 +56,9 @@ pub struct Cleanup {
     /// Set once a policy has canceled a main task. No person knows of that, so it counts as a failure.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_canceled_by_policy: bool,
+    /// Set for a nested list once a timeout around it has canceled its main steps.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_canceled_by_timeout: bool,
     /// Hosts that haven't confirmed the end of a task's command.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub may_still_run_on: BTreeSet<String>,

@@ -49,8 +49,7 @@ impl Step {
 
     /// Returns `true` if its inputs or its nested steps read `item`.
     pub fn reads_own_item(&self) -> bool {
-        self.inputs().into_iter().any(|(_, value)| reads_item(value))
-            || self.nested().iter().any(Self::reads_outer_item)
+        self.inputs().into_iter().any(|(_, value)| reads_item(value)) || self.nested().any(Self::reads_outer_item)
     }
 }
 

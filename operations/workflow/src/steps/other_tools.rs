@@ -40,9 +40,10 @@ pub(super) fn advice(key: &str, level: Level) -> Option<&'static str> {
         ("until" | "retries" | "repeat", _) => {
             "To repeat a step until it succeeds, write retry: {count: 10, delay: 5s}. Let it fail while it has to wait."
         }
-        ("on_failure" | "on-failure" | "rescue" | "finally" | "always", Level::Step) => {
-            "Only the file has \"on_failure\" and \"finally\", beside \"steps\". Their steps can read steps.NAME.status."
+        ("on-failure" | "rescue", Level::Step) => {
+            "Write \"on_failure\" beside \"steps\", in the file or in a nested list."
         }
+        ("always", Level::Step) => "Write \"finally\" beside \"steps\", in the file or in a nested list.",
         ("needs" | "depends" | "depends_on" | "next", Level::Step) => "Steps run in the order of their list.",
         ("register" | "id", Level::Step) => "Later steps read its output as steps.NAME.stdout.",
         ("uses", Level::Step) => "Did you mean \"action\"?",

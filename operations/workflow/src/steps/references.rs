@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{Body, Fault, MAX_FAULTS, Step, Steps, is_full};
 
 pub(super) fn check(file: &Steps, faults: &mut Vec<Fault>) {
-    let mut scope = Scope { file, earlier: Vec::new(), has_item: false, is_cleanup: false };
+    let mut scope = Scope { file, earlier: Vec::new(), has_item: false, is_cleanup: false, is_list_cleanup: false };
     for (section, steps) in file.lists() {
         scope.is_cleanup = section.is_some();
         scope.check_list(steps, faults);
@@ -22,7 +22,10 @@ struct Scope<'a> {
     file: &'a Steps,
     earlier: Vec<&'a Step>,
     has_item: bool,
+    /// Set in the file's own cleanup.
     is_cleanup: bool,
+    /// Set in the cleanup of a nested list.
+    is_list_cleanup: bool,
 }
 
 impl<'a> Scope<'a> {
@@ -38,7 +41,10 @@ impl<'a> Scope<'a> {
             if let Body::Run { script, .. } = &step.body {
                 faults.extend(self.template_in_script(script, &step.path));
             }
-            inner.check_list(step.nested(), faults);
+            for (section, nested) in step.lists() {
+                inner.is_list_cleanup = section.is_some();
+                inner.check_list(nested, faults);
+            }
             self.earlier.push(step);
         }
     }
@@ -111,7 +117,8 @@ impl<'a> Scope<'a> {
                 "\"item\" needs \"for_each\", and has no value in that step's own if, batch and retry. To choose items, \
                  filter the list or use nested steps.".to_owned()
             }),
-            "outcome" => (!self.is_cleanup).then(|| "outcome() has a value only in on_failure and finally.".to_owned()),
+            "outcome" => (!self.is_cleanup && !self.is_list_cleanup)
+                .then(|| "outcome() has a value only in on_failure and finally.".to_owned()),
             "ctx" | "inputs" | "parameters" => Some("Read a parameter by its name, such as {{ host }}.".to_owned()),
             _ if self.file.all().any(|step| step.name == name) => Some(format!("\"{name}\" is a step. Write steps.{name}.")),
             _ => {
@@ -141,9 +148,11 @@ impl<'a> Scope<'a> {
             Body::Run { .. } => fields.extend(["stdout", "stderr", "return_code", "files"]),
             Body::Action { .. } => fields.push("result"),
         }
-        if step.for_each.is_some() && is_outer && matches!(field, Some("succeeded" | "failed")) {
-            return (!self.is_cleanup)
-                .then(|| "The lists succeeded and failed exist only in on_failure and finally.".to_owned());
+        if step.for_each.is_some() && matches!(field, Some("succeeded" | "failed")) {
+            let has_ended = if is_outer { self.is_cleanup } else { self.is_list_cleanup };
+            return (!has_ended).then(|| {
+                format!("The lists succeeded and failed exist only in on_failure and finally, beside the list that has \"{name}\".")
+            });
         }
         let field = field.filter(|field| !fields.contains(field) && *field != "get")?;
         Some(format!("The step \"{name}\" has no field \"{field}\". It has {}.", fields.join(", ")))

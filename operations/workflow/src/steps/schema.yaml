@@ -38,3 +38,5 @@ step:
         delay: {description: "Time before each of them, such as 30s.", type: [integer, string]}
     timeout: {description: "Time limit for all items and retries, such as 30m.", type: [string, integer]}
     allow_failure: {description: Lets the list continue if the step fails., type: boolean}
+    on_failure: {description: "Beside a nested list: steps that run for each item that has failed.", <<: *list}
+    finally: {description: "Beside a nested list: steps that run last for each item that has started.", <<: *list}

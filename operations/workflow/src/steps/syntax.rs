@@ -16,6 +16,7 @@ use crate::orquesta::{COMMANDS, CleanupSection};
 const KINDS: [&str; 4] = ["run", "action", "approve", "steps"];
 const SCRIPT_KEYS: [&str; 6] = ["host", "sudo", "secret", "env", "files", "input"];
 const CONTROL_KEYS: [&str; 6] = ["for_each", "batch", "max_failures", "retry", "timeout", "allow_failure"];
+const CLEANUP_KEYS: [&str; 2] = [CleanupSection::OnFailure.key(), CleanupSection::Finally.key()];
 const LOGIN_KEYS: [&str; 4] = ["private_key", "password", "passphrase", "sudo_password"];
 const MAX_STEPS: usize = 1_000;
 pub(super) const APPROVAL_ACTION: &str = "core.approve";
@@ -49,6 +50,8 @@ pub struct Step {
     pub retry: Option<Value>,
     pub timeout: Option<Duration>,
     pub allows_failure: bool,
+    /// The sections beside its nested list, in order.
+    pub cleanup: Vec<(CleanupSection, Vec<Self>)>,
 }
 
 #[derive(Debug, Clone)]
@@ -74,8 +77,7 @@ pub enum Body {
 impl Steps {
     /// Returns the lists at the top level, in the order in which they run.
     pub fn lists(&self) -> impl Iterator<Item = (Option<CleanupSection>, &[Step])> {
-        std::iter::once((None, &self.main[..]))
-            .chain(self.cleanup.iter().map(|(section, steps)| (Some(*section), &steps[..])))
+        in_order(&self.main, &self.cleanup)
     }
 
     /// Returns all steps, with the nested ones.
@@ -84,9 +86,22 @@ impl Steps {
     }
 }
 
+fn in_order<'a>(
+    main: &'a [Step],
+    cleanup: &'a [(CleanupSection, Vec<Step>)],
+) -> impl Iterator<Item = (Option<CleanupSection>, &'a [Step])> {
+    std::iter::once((None, main)).chain(cleanup.iter().map(|(section, steps)| (Some(*section), &steps[..])))
+}
+
 impl Step {
-    pub fn nested(&self) -> &[Self] {
-        if let Body::Steps(steps) = &self.body { steps } else { &[] }
+    /// Returns its nested list and the cleanup of that list, in the order in which they run.
+    pub fn lists(&self) -> impl Iterator<Item = (Option<CleanupSection>, &[Self])> {
+        in_order(if let Body::Steps(steps) = &self.body { steps } else { &[] }, &self.cleanup)
+    }
+
+    /// Returns the steps of all its lists.
+    pub fn nested(&self) -> impl Iterator<Item = &Self> {
+        self.lists().flat_map(|(_, steps)| steps)
     }
 
     /// Returns the keys and values that are evaluated once, before any item.
@@ -112,7 +127,7 @@ impl Step {
 }
 
 pub(super) fn step_keys() -> Vec<&'static str> {
-    [&["name", "if"][..], &KINDS, &SCRIPT_KEYS, &CONTROL_KEYS].concat()
+    [&["name", "if"][..], &KINDS, &SCRIPT_KEYS, &CONTROL_KEYS, &CLEANUP_KEYS].concat()
 }
 
 pub(super) fn read(file: &Object) -> (Steps, Vec<Fault>) {
@@ -131,8 +146,7 @@ pub(super) fn read(file: &Object) -> (Steps, Vec<Fault>) {
         reader.fault("parameters", name, format!("\"{name}\" is reserved. Give the parameter another name."));
     }
     let main = reader.list(file, "", "steps");
-    let sections = CleanupSection::ALL.into_iter().filter(|section| file.contains_key(section.key()));
-    let cleanup = sections.map(|section| (section, reader.list(file, "", section.key()))).collect();
+    let cleanup = reader.sections(file, "");
     let timeout = reader.constant(file, "", "timeout", quantities::timeout);
     let output = reader.mapping(file, "", "output");
     (
@@ -237,6 +251,24 @@ impl Reader {
         list.iter().enumerate().filter_map(read).collect()
     }
 
+    fn sections(&mut self, fields: &Object, path: &str) -> Vec<(CleanupSection, Vec<Step>)> {
+        let sections = CleanupSection::ALL.into_iter().filter(|section| fields.contains_key(section.key()));
+        sections.map(|section| (section, self.list(fields, path, section.key()))).collect()
+    }
+
+    /// Reads the cleanup of a step. Only a nested list can have one.
+    fn cleanup(&mut self, fields: &Object, path: &str, is_nested: bool) -> Vec<(CleanupSection, Vec<Step>)> {
+        if fields.contains_key("steps") {
+            return if is_nested { Vec::new() } else { self.sections(fields, path) };
+        }
+        let advice = if is_nested { "Move it out of this step." } else { "Put this step into a nested list." };
+        for key in CLEANUP_KEYS.into_iter().filter(|key| fields.contains_key(*key)) {
+            let message = format!("\"{key}\" belongs beside \"steps\", in the file or in a nested list. {advice}");
+            self.fault(path, key, message);
+        }
+        Vec::new()
+    }
+
     fn step(&mut self, step: &Value, path: String, is_nested: bool) -> Option<Step> {
         let Some(fields) = step.as_object() else {
             self.faults.push(Fault::new(&path, None, "A step must be a mapping with a name."));
@@ -252,6 +284,7 @@ impl Reader {
         Some(Step {
             name: self.name(fields, &path),
             body: self.body(fields, &path, is_nested),
+            cleanup: self.cleanup(fields, &path, is_nested),
             condition: self.computed(fields, &path, "if", |value| {
                 boolean(value).or(Err("one expression, such as \"{{ count > 1 }}\""))
             }),

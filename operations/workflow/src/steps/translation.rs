@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{Body, NESTED_ACTION, SCRIPT_ACTION, Step, StepAction, StepRequest, Steps};
-use crate::orquesta::Document;
 use crate::orquesta::spec::{PartLines, SourceLines};
+use crate::orquesta::{CleanupSection, Document};
 
 /// The field `from_steps` of a translated definition. The inspection keeps it out of those that people write.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,7 +47,18 @@ pub struct StepTask {
     #[serde(default)]
     pub has_item_as_host: bool,
     pub allows_failure: bool,
+    /// Set for a nested list that has `on_failure` or `finally`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_cleanup: bool,
     pub request: StepRequest,
+}
+
+impl StepTask {
+    /// Returns the definition of its nested list, if it is one.
+    pub fn nested_list(&self) -> Option<Document> {
+        let Some(StepAction::Nested { definition }) = &self.request.action else { return None };
+        Document::from_value(serde_json::from_str(definition).ok()?).ok()
+    }
 }
 
 impl Steps {
@@ -70,15 +81,20 @@ impl Steps {
             "tasks": tasks,
             "output": output,
         });
-        for (section, steps) in &self.cleanup {
-            root[section.key()] = steps.iter().take(1).map(|step| step.name.as_str()).collect();
-        }
+        add_cleanup(&mut root, &self.cleanup);
         Document::from_expanded(to_object(&root))
     }
 
     /// Returns the action of the step with this name, if it is a script.
     pub fn script(&self, name: &str) -> Option<StepAction> {
         self.all().find(|step| step.name == name).and_then(|step| script_action(self, step))
+    }
+}
+
+/// Names the first task of each section in a definition.
+fn add_cleanup(definition: &mut Value, cleanup: &[(CleanupSection, Vec<Step>)]) {
+    for (section, steps) in cleanup {
+        definition[section.key()] = steps.iter().take(1).map(|step| step.name.as_str()).collect();
     }
 }
 
@@ -138,14 +154,19 @@ impl Translator<'_> {
         let (name, input, action) = match &step.body {
             Body::Run { fields, .. } => (SCRIPT_ACTION, fields.clone().into(), script_action(self.file, step)),
             Body::Action { reference, input, .. } => (reference.as_str(), input.clone(), None),
-            Body::Steps(nested) => {
+            Body::Steps(_) => {
                 let origin =
                     StepsOrigin { is_nested: true, host_lists: self.file.host_lists.clone(), ..StepsOrigin::default() };
-                let definition = json!({
-                    SourceLines::FIELD: self.lines(nested),
+                // The step's timeout never stops a cleanup.
+                let tasks = step
+                    .lists()
+                    .flat_map(|(section, list)| self.tasks(list, step.timeout.filter(|_| section.is_none())));
+                let mut definition = json!({
+                    SourceLines::FIELD: self.lines(step.nested()),
                     StepsOrigin::FIELD: origin,
-                    "tasks": self.tasks(nested, step.timeout),
+                    "tasks": Object::from_iter(tasks),
                 });
+                add_cleanup(&mut definition, &step.cleanup);
                 (
                     NESTED_ACTION,
                     self.outer_values(step),
@@ -160,6 +181,7 @@ impl Translator<'_> {
             for_each: step.for_each.clone(),
             has_item_as_host: std::iter::once(step).chain(step.nested()).any(has_item_as_host),
             allows_failure: step.allows_failure,
+            has_cleanup: !step.cleanup.is_empty(),
             request: StepRequest {
                 action,
                 timeout: step.timeout.or(limit).map(seconds),
@@ -189,13 +211,17 @@ impl Translator<'_> {
                 .map(|step| &step.name)
                 .take_while(|name| **name != around.name)
         };
-        for (_, value) in around.nested().iter().flat_map(|step| step.controls().chain(step.inputs())) {
+        let nested = around.lists().flat_map(|(section, steps)| steps.iter().map(move |step| (section, step)));
+        let values = nested
+            .flat_map(|(section, step)| step.controls().chain(step.inputs()).map(move |(_, value)| (section, value)));
+        for (section, value) in values {
             each_text(value, &mut |text| {
                 let Some(Ok(read)) = is_template(text).then(|| names(text)) else { return };
                 for name in read.variables.iter().chain(&read.globals) {
                     if self.file.parameters.contains(name) {
                         input["parameters"][name] = format!("{{{{ {name} }}}}").into();
-                    } else if name == "outcome" {
+                    } else if name == "outcome" && section.is_none() {
+                        // The list's cleanup gets the list's own outcome.
                         input[name] = "{{ outcome() }}".into();
                     }
                 }

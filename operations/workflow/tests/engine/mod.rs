@@ -6,6 +6,7 @@ mod control;
 mod failures;
 mod ids;
 mod imported;
+mod list_cleanup;
 mod memory;
 mod mistral;
 mod progress;

@@ -9,8 +9,8 @@ use parking_lot::Mutex;
 use serde_json::{Value, json};
 use test_support::workflows::sqlite::Database;
 use workflow::engine::message::{self, Obstacle, Rerun, TaskRerun};
-use workflow::engine::{ChildExecutionRequest, ControlOperation, Engine, Options, view};
-use workflow::orquesta::{Status, inspect};
+use workflow::engine::{Begin, ChildExecutionRequest, ControlOperation, Engine, Options, view};
+use workflow::orquesta::{Document, Status, inspect};
 use workflow_state::{Message, WorkflowState};
 
 use super::world::{World, begin, id, now};
@@ -40,8 +40,14 @@ fn label(order: &ChildExecutionRequest) -> String {
 
 impl Run {
     pub async fn start(definition: &str) -> Self {
-        let (database, begin) = (Database::new(), begin(definition, json!({})));
-        assert_eq!(inspect(&begin.document, &[]), []);
+        let document = Document::load(definition).unwrap();
+        assert_eq!(inspect(&document, &[]), []);
+        Self::start_document(document, json!({})).await
+    }
+
+    pub async fn start_document(document: Document, inputs: Value) -> Self {
+        let database = Database::new();
+        let begin = Begin { document, ..begin("tasks: {}", inputs) };
         let state: Arc<dyn WorkflowState> = database.state().await;
         let clock = Arc::new(ManualClock(Mutex::new(now())));
         let run =

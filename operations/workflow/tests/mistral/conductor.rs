@@ -176,7 +176,8 @@ impl Player {
 
     fn request(&mut self, request: &Request) {
         let source = Id::of_content(b"request");
-        let control = |operation| MessageBody::Control { operation, is_explicit: true, is_forced: false };
+        let control =
+            |operation| MessageBody::Control { operation, is_explicit: true, is_forced: false, is_timeout: false };
         match request.op.as_str() {
             "pause" => self.send(source, control(ControlOperation::Pause)),
             "resume" => self.send(source, control(ControlOperation::Resume)),
@@ -359,7 +360,12 @@ fn inquiry_that_waits_after_a_cancellation_is_canceled() {
     let mut player = Player::new(&case);
     let inquiry = player.orders.iter().find(|order| order.task == "ask").unwrap().id;
     let env = Env { keys: &EmptyKeySource, now: player.now };
-    let cancel = MessageBody::Control { operation: ControlOperation::Cancel, is_explicit: true, is_forced: false };
+    let cancel = MessageBody::Control {
+        operation: ControlOperation::Cancel,
+        is_explicit: true,
+        is_forced: false,
+        is_timeout: false,
+    };
     player.instance.handle_message(Id::of_content(b"request"), cancel, env);
     player.instance.effects.take();
     let waits = MessageBody::Status { status: Status::Pending, result: None, has_waited: false, obstacle: None };

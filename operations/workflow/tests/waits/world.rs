@@ -184,7 +184,10 @@ impl World {
             ControlOperation::Resume => Status::Resuming,
             ControlOperation::Cancel => Status::Canceling,
         };
-        self.send(Id::of_content(b"request"), MessageBody::Control { operation, is_explicit: true, is_forced: false });
+        self.send(
+            Id::of_content(b"request"),
+            MessageBody::Control { operation, is_explicit: true, is_forced: false, is_timeout: false },
+        );
     }
 
     /// Re-runs tasks, without the items that have succeeded in a task that hasn't.

@@ -3,6 +3,8 @@
 //! There is no record of what an `on_failure` has undone. It therefore counts as having undone every step that may have
 //! changed something. The exception is a rollback that only loops over the `succeeded` items of steps. Such a rollback
 //! doesn't undo an earlier step that has no items and ran on none of the rollback's hosts, such as a migration.
+//!
+//! The cleanup of a nested list concerns only its own item. That item starts again without a choice, also after `finally`.
 
 use std::collections::BTreeSet;
 
@@ -15,8 +17,8 @@ use model::runner::{Capabilities, Effect};
 use model::{Execution, Id, Status};
 use store::StoreExt;
 use workflow::engine::load_conductor;
-use workflow::orquesta::CleanupSection;
 use workflow::orquesta::conductor::ReachedStep;
+use workflow::orquesta::{CleanupSection, Conductor};
 
 use super::Rerun;
 use crate::workflows::Workflows;
@@ -104,18 +106,40 @@ impl Workflows {
         })
     }
 
-    async fn own_rollback(&self, rerun: &Rerun) -> Result<Option<Rollback>, HandoffError> {
-        let head = match self.head_behind(rerun.original).await {
-            // A child workflow may never have begun.
+    /// Returns the names of a workflow's nested lists that have a cleanup.
+    pub(in crate::workflows) async fn lists_with_cleanup(
+        &self,
+        execution: Id,
+    ) -> Result<BTreeSet<String>, HandoffError> {
+        let Some((_, conductor)) = self.conductor_behind(execution).await? else { return Ok(BTreeSet::new()) };
+        Ok(conductor.program().definition.lists_with_cleanup().cloned().collect())
+    }
+
+    /// Makes the re-run of a nested list begin at its first step if it would repeat a main step after the list's cleanup.
+    pub(in crate::workflows) async fn restart_after_cleanup(&self, part: Rerun) -> Result<Rerun, HandoffError> {
+        let Some((_, conductor)) = self.conductor_behind(part.original).await? else { return Ok(part) };
+        Ok(match conductor.restart_point(part.paths().map(|path| path.task)) {
+            Some(first) => part.restarted_at(first.to_owned()),
+            None => part,
+        })
+    }
+
+    /// Returns the latest execution of a workflow, and its conductor. A child workflow may never have begun.
+    async fn conductor_behind(&self, execution: Id) -> Result<Option<(Id, Conductor)>, HandoffError> {
+        let head = match self.head_behind(execution).await {
             Err(HandoffError::Refused(_)) => return Ok(None),
             head => head?,
         };
-        let Some(conductor) = load_conductor(&*self.state, &head).await? else { return Ok(None) };
+        Ok(load_conductor(&*self.state, &head).await?.map(|conductor| (head.execution, conductor)))
+    }
+
+    async fn own_rollback(&self, rerun: &Rerun) -> Result<Option<Rollback>, HandoffError> {
+        let Some((latest, conductor)) = self.conductor_behind(rerun.original).await? else { return Ok(None) };
         let cleanup = conductor.reached_steps(Some(CleanupSection::OnFailure));
         let names = conductor.step_names(None);
         let named = names.iter().position(|name| rerun.paths().any(|path| path.task == *name));
         let Some(named) = named.filter(|_| !cleanup.is_empty()) else { return Ok(None) };
-        let children = self.children(head.execution).await?;
+        let children = self.children(latest).await?;
         let executions = |step: &ReachedStep| {
             Vec::from_iter(children.iter().filter(|(place, _)| place.0 == step.name).map(|(_, child)| child.id))
         };

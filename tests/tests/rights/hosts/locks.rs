@@ -82,7 +82,7 @@ impl Fleet {
         Ok(keys)
     }
 
-    async fn kill_and_restart(&mut self) -> Result<()> {
+    pub(super) async fn kill_and_restart(&mut self) -> Result<()> {
         self.site.node.kill();
         self.site.node.restart().await?;
         self.site.admin = self.admin.at(&self.node.base);

@@ -3,6 +3,7 @@
 mod access;
 mod keys;
 mod lending;
+mod list_cleanup;
 mod lists;
 mod locks;
 mod login_tests;

@@ -12,6 +12,8 @@ export interface TaskDetail extends Task {
   data: Record<string, unknown>;
   /** The list of cleanup tasks that names it. */
   cleanup?: CleanupSection;
+  /** The nested list to whose cleanup it belongs. */
+  list?: string;
 }
 
 /** What is known of a text that is YAML. */

@@ -23,6 +23,31 @@ it("draws the graph again only if it has changed", () => {
   expect(after("  deploy:", "  install:")?.names).toEqual(["build", "install"]);
 });
 
+it("draws the cleanup of a nested list beside the main steps", () => {
+  const text = `steps:
+  - name: patch
+    steps: [{name: upgrade, run: x}]
+    on_failure: [{name: undo, run: x}]
+    finally: [{name: enable, run: x}, {name: tell, run: x}]
+  - {name: report, run: x}
+finally: [{name: last, run: x}]
+`;
+  const drawing = analyze(text).analysis?.drawing;
+  assert(drawing);
+  expect(drawing.edges.map(({ from, to }) => `${from} ${to}`)).toEqual([
+    "patch upgrade",
+    "upgrade report",
+    "enable tell",
+  ]);
+  expect(
+    drawing.nodes.filter(node => node.cleanup).map(node => [node.name, node.cleanup, node.list]),
+  ).toEqual([
+    ["undo", "on_failure", "patch"],
+    ["enable", "finally", "patch"],
+    ["last", "finally", undefined],
+  ]);
+});
+
 it("draws every example inside the canvas, with nothing on top of anything else", () => {
   const folder = new URL("../../../../packs/examples/actions/workflows/", import.meta.url);
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter(name =>

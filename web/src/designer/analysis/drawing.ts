@@ -26,6 +26,7 @@ export interface GraphNode {
   /** The workflow starts with it. */
   isStart: boolean;
   cleanup?: TaskDetail["cleanup"];
+  list?: TaskDetail["list"];
   /** Names of what it leads to. */
   next: string[];
 }
@@ -84,6 +85,7 @@ function nodeOf(task: TaskDetail, language: Language): GraphNode {
     ports: portsOf(data),
     isStart,
     cleanup: task.cleanup,
+    list: task.list,
     next: [],
   };
 }

@@ -34,7 +34,12 @@ export const NodeView = memo(function NodeView(props: Props): ReactNode {
       data-severity={severity}
     >
       {node.isStart && <span className="canvas-start">Start</span>}
-      {node.cleanup && <span className="canvas-start">{CLEANUP_LABELS[node.cleanup]}</span>}
+      {node.cleanup && (
+        <span className="canvas-start">
+          {CLEANUP_LABELS[node.cleanup]}
+          {node.list && ` in ${node.list}`}
+        </span>
+      )}
       <button
         type="button"
         className="canvas-card"

@@ -9,18 +9,25 @@ export interface Step extends Task {
   data: Record<string, unknown>;
   /** Set for the first step of a cleanup. */
   cleanup?: CleanupSection;
+  /** The nested list to whose cleanup it belongs. */
+  list?: string;
+  /** The section of that cleanup. */
+  section?: CleanupSection;
 }
 
-/** Returns the steps in the order in which they run. A nested list follows the step around it. */
+/** Returns the steps in the order in which they run. A nested list and its cleanup follow the step around them. */
 export function stepsOf(source: Source): Step[] {
   return [undefined, ...CLEANUP_SECTIONS].flatMap(cleanup =>
     listOf(source, source.get([cleanup ?? "steps"]), true).map((step, at, all) => {
-      const next = all[at + 1];
+      // The cleanup of a nested list is a chain of its own, like that of the file.
+      const next = all
+        .slice(at + 1)
+        .find(later => later.list === step.list && later.section === step.section);
       const when = step.data.allow_failure === true ? "completed" : "succeeded";
       const transitions = next
         ? [{ when, targets: [{ name: next.name, from: next.from, to: next.to }], isPlain: true }]
         : [];
-      return { ...step, transitions, cleanup: at === 0 ? cleanup : undefined };
+      return { ...step, transitions, cleanup: at === 0 ? cleanup : step.cleanup };
     }),
   );
 }
@@ -39,7 +46,17 @@ function listOf(source: Source, list: unknown, canNest: boolean): Step[] {
       transitions: [],
       data: { ...data, ...items },
     };
-    return [step, ...(canNest ? listOf(source, fieldOf(source, item, "steps"), false) : [])];
+    if (!canNest) return [step];
+    const nested = (key: string) => listOf(source, fieldOf(source, item, key), false);
+    const cleanups = CLEANUP_SECTIONS.flatMap(section =>
+      nested(section).map((inner, at) => ({
+        ...inner,
+        list: step.name,
+        section,
+        cleanup: at === 0 ? section : undefined,
+      })),
+    );
+    return [step, ...nested("steps"), ...cleanups];
   });
 }
 

@@ -41,7 +41,8 @@ pub fn read(file: StepsFile, place: &Place, findings: &mut Findings) -> Workflow
                 .collect();
             calls.push(Call {
                 locals,
-                is_cleanup: section.is_some(),
+                is_cleanup: section.is_some()
+                    || outer.cleanup.iter().flat_map(|(_, steps)| steps).any(|own| own.name == step.name),
                 ..Call::new(reference, input.clone(), &place.at(&step.path), *keys)
             });
         }

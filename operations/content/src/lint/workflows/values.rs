@@ -127,7 +127,7 @@ impl Scope<'_> {
                 fields.iter().for_each(|(key, value)| inner.check(value, Use::Script, &place.at(key), findings));
             }
             Body::Action { input, keys: [_, key], .. } => inner.check(input, Use::Other, &place.at(key), findings),
-            Body::Steps(nested) => nested.iter().for_each(|step| inner.check_step(step, file, findings)),
+            Body::Steps(_) => step.nested().for_each(|step| inner.check_step(step, file, findings)),
             Body::Unknown => {}
         }
     }

@@ -55,14 +55,27 @@ impl Failure {
         }
         let cause = fault::line(result).unwrap_or_else(|| format!("Ended with the status {status}"));
         let mut later = Vec::from_iter(CLEANUP_SECTIONS.into_iter().filter_map(|section| {
-            let first = errors.iter().position(|error| error["cleanup"] == section).filter(|first| *first > 0)?;
-            Some(format!("{section}: {}", fault::line(&json!({"errors": [errors[first]]}))?))
+            let error = later_error(errors.iter().copied(), section)
+                .or_else(|| later_error(errors.iter().flat_map(|error| one_level_down(error)), section))?;
+            Some(format!("{section}: {}", fault::line(&json!({"errors": [error]}))?))
         }));
         let is_cancellation = is_cancellation && mixed.is_none();
         later.extend(mixed.filter(|note| *note != cause));
         let task = errors.first().and_then(|error| error["task_id"].as_str()).unwrap_or_default().to_owned();
         Self { cause: with_notes(&cause, &later), task, is_cancellation }
     }
+}
+
+/// Returns the first error of a section of a cleanup, unless it is the very first error, and thus the cause.
+fn later_error<'a>(errors: impl Iterator<Item = &'a Value>, section: &str) -> Option<&'a Value> {
+    let (position, error) = errors.enumerate().find(|(_, error)| error["cleanup"] == section)?;
+    (position > 0).then_some(error)
+}
+
+/// Returns the errors of the nested list or child workflow whose failure an error reports, or else that error.
+fn one_level_down(error: &Value) -> Vec<&Value> {
+    let inner = Vec::from_iter(fault::lasting_errors(&error["result"]));
+    if inner.is_empty() { vec![error] } else { inner }
 }
 
 /// Appends notes to a cause. All parts get the same share of the maximum length.

@@ -175,7 +175,12 @@ impl WorkflowInstance for OrquestaInstance {
             MessageBody::Refused { reason, .. } => self.take_refusal(source, &reason, env.now),
             MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false, .. }
                 if self.status().is_held() => {}
-            MessageBody::Control { operation, is_forced, .. } => self.handle_control_request(operation, is_forced, env),
+            MessageBody::Control { operation, is_forced, is_timeout, .. } => {
+                if is_timeout {
+                    self.conductor.record_timeout_cancellation();
+                }
+                self.handle_control_request(operation, is_forced, env);
+            }
             MessageBody::Held => {
                 if self.is_pause_requested && self.running.get(&source).is_some_and(|running| running.waits.is_none()) {
                     self.take_status(source, Status::Paused, None, env);

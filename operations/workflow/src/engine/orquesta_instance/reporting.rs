@@ -90,6 +90,7 @@ impl OrquestaInstance {
             // Errors of expressions have no result.
             if error.result.is_some() && error.task_id.as_ref().and_then(|task| has_succeeded.get(task)) == Some(&true)
                 || is_allowed
+                || self.conductor.is_allowed_cleanup_error(error)
             {
                 shown.insert("recovered", json!(true));
             }

@@ -56,6 +56,7 @@ impl Conductor {
             _ if !status.is_completed() => OtherItems::Incomplete,
             _ if has_timed_out || has_too_many_failures(staged) => OtherItems::Failed,
             _ if items.tally().count(Status::Unset) > 0 => OtherItems::Incomplete,
+            _ if self.has_item_with_failed_cleanup(&staged.id, items) => OtherItems::Failed,
             _ => OtherItems::Completed,
         };
         Event::Action(if status.is_abended() { Status::Succeeded } else { status }, Some(others))

@@ -21,8 +21,8 @@ impl Conductor {
     }
 
     /// Returns `true` if the result of the completed workflow includes its errors.
-    pub const fn has_failure(&self) -> bool {
-        self.state.status.is_abended() || self.state.cleanup.has_failed
+    pub fn has_failure(&self) -> bool {
+        self.state.status.is_abended() || self.state.cleanup.has_failed || self.is_canceled_after_failed_cleanup()
     }
 
     /// Records that the workflow's execution is being canceled. If that is forced, no further section begins.
@@ -39,7 +39,7 @@ impl Conductor {
     }
 
     fn needs_on_failure(&self) -> bool {
-        let status = self.main_status();
+        let status = self.main_outcome();
         status.is_abended() || (status == Status::Canceled && self.state.cleanup.is_canceled_by_policy)
     }
 
@@ -54,6 +54,14 @@ impl Conductor {
     /// Returns the status of the main tasks.
     pub fn main_status(&self) -> Status {
         self.state.cleanup.sections.first().map_or(self.state.status, |run| run.previous_status)
+    }
+
+    /// Returns the status of the main tasks as the cleanup sees it.
+    pub(super) fn main_outcome(&self) -> Status {
+        match self.main_status() {
+            Status::Canceled if self.state.cleanup.is_canceled_by_timeout => Status::Timeout,
+            status => status,
+        }
     }
 
     /// Begins the next section and returns `true`, or gives the workflow its final status after the last one. Does nothing

@@ -102,6 +102,9 @@ impl Conductor {
             // The timeout has canceled the execution, and must not cancel the workflow with it.
             *status = Status::Timeout;
         }
+        if let TaskEvent::Item { status, result, .. } = &event {
+            self.stop_after_failed_cleanup(place, *status, result.as_ref());
+        }
         let others = self.note_staged(place, &event);
         let failure = match &event {
             TaskEvent::Action { status, result } | TaskEvent::Item { status, result, .. } => match status {

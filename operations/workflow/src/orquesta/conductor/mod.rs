@@ -13,6 +13,7 @@ mod error_places;
 mod events;
 mod index;
 mod item_marks;
+mod list_cleanup;
 mod outcome;
 mod outer_values;
 mod rerun;

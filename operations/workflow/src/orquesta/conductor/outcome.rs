@@ -45,7 +45,7 @@ impl<'a> TaskOutcome<'a> {
 impl<'a> Outcome<'a> {
     /// Returns `None` until the main tasks have completed.
     pub fn new(conductor: &'a Conductor) -> Option<Self> {
-        let status = Some(conductor.main_status()).filter(|status| status.is_completed())?;
+        let status = Some(conductor.main_outcome()).filter(|status| status.is_completed())?;
         let (state, names) = (conductor.state(), conductor.program().definition.tasks.keys());
         let mut tasks: BTreeMap<_, _> = names.map(|name| (name.as_str(), TaskOutcome::default())).collect();
         for instance in state.tasks.iter().filter(|instance| !instance.is_superseded) {

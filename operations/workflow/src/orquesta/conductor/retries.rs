@@ -28,7 +28,7 @@ impl Conductor {
     /// Returns `true` if the instance must be retried. Without `when`, only failures are retried.
     pub(super) fn wants_retry(&self, seq: u32, meets_until: Option<bool>, env: Env<'_>) -> Result<bool> {
         let instance = &self.state.tasks[seq as usize];
-        if !matches!(instance.status, Status::Succeeded | Status::Failed) {
+        if !matches!(instance.status, Status::Succeeded | Status::Failed) || self.has_failed_cleanup(instance) {
             return Ok(false);
         }
         let Some(retry) = instance.retry.as_ref().filter(|retry| retry.tally < retry.count) else { return Ok(false) };

@@ -34,8 +34,9 @@ impl Conductor {
 
     /// Returns the status of an instance as its workflow takes it: an allowed failure is a success.
     pub(super) fn effective_status(&self, instance: &TaskState) -> Status {
-        let is_allowed =
-            instance.status.is_abended() && self.step(&instance.id).is_some_and(|step| step.allows_failure);
+        let is_allowed = instance.status.is_abended()
+            && self.step(&instance.id).is_some_and(|step| step.allows_failure)
+            && !self.has_failed_cleanup(instance);
         if is_allowed { Status::Succeeded } else { instance.status }
     }
 

@@ -156,6 +156,12 @@ impl Definition {
         }
     }
 
+    /// Returns the names of the nested lists that have `on_failure` or `finally`.
+    pub fn lists_with_cleanup(&self) -> impl Iterator<Item = &String> {
+        let has_cleanup = |task: &Task| task.step.as_ref().is_some_and(|step| step.has_cleanup);
+        self.tasks.iter().filter(move |(_, task)| has_cleanup(task)).map(|(name, _)| name)
+    }
+
     /// Returns `true` if the definition uses cleanup, timeouts, batches, polling or delays with units.
     pub fn has_extensions(&self) -> bool {
         self.timeout.is_some() || !self.cleanup.is_empty() || self.tasks.values().any(Task::has_extensions)

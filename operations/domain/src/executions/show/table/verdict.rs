@@ -52,23 +52,26 @@ impl<'a> Judge<'a> {
         column.can_undo() && column.is_shown()
     }
 
-    /// A rollback for some rows says which ones it undoes. Where a run has none, nothing says that.
+    /// A rollback for some rows says which ones it undoes. Where a run has none, nothing says that. The rollback of a nested
+    /// list says nothing about one outside that list.
     fn find_blind_rollbacks(&self) -> Vec<(ColumnId, Timestamp)> {
         let Grid { facts, marks, .. } = self.grid;
         let main = marks.keys().filter(|(column, _)| self.columns[*column].cleanup.is_none());
         let main_rows = HashSet::<RowId>::from_iter(main.filter_map(|(_, row)| *row));
         let run_at = |at: Timestamp| facts.runs.partition_point(|run| run.requested <= at);
         let mut blind = Vec::new();
-        let mut aimed_runs = HashSet::new();
+        let mut aimed = HashSet::new();
         for ((column, row), mark) in marks.iter().filter(|((column, _), _)| self.is_rollback(*column)) {
             let Some(at) = mark.at else { continue };
             if row.is_some_and(|row| main_rows.contains(&row)) {
-                aimed_runs.insert(run_at(at));
+                aimed.insert((run_at(at), self.columns.cleaned_group(*column)));
             } else if mark.is_touched && facts.kept_at.is_none_or(|kept| kept < at) {
                 blind.push((*column, at));
             }
         }
-        blind.retain(|(_, at)| !aimed_runs.contains(&run_at(*at)));
+        blind.retain(|(column, at)| {
+            !aimed.iter().any(|(run, group)| *run == run_at(*at) && self.columns.is_within(*column, *group))
+        });
         blind.sort_unstable();
         blind.dedup();
         blind
@@ -230,7 +233,7 @@ impl<'a> Judge<'a> {
             (CellState::Waiting, RowState::Waiting),
         ] {
             if let Some((column, mark)) = first(of_cell) {
-                return Verdict(of_row, Some(column), mark.cell.cause.clone());
+                return Verdict(of_row, Some(column), self.with_failed_finally(marks, column, mark));
             }
         }
         let unstarted = || self.each(marks).filter(|(_, mark)| mark.cell.state == CellState::NotStarted);
@@ -262,6 +265,22 @@ impl<'a> Judge<'a> {
             return Verdict(if is_active { RowState::Waiting } else { RowState::Incomplete }, next, None);
         }
         self.doubt(marks, skip_reason).unwrap_or(Verdict(RowState::Succeeded, None, None))
+    }
+
+    /// Returns the cause of a mark. If the row's own `finally` has failed afterwards, it says that too.
+    fn with_failed_finally(&self, marks: &Marks, deciding: ColumnId, mark: &Mark) -> Option<String> {
+        let cause = mark.cell.cause.clone()?;
+        let is_own_finally = |column: ColumnId| {
+            self.columns[column].cleanup == Some(CleanupKind::Finally) && self.columns.cleaned_group(column).is_some()
+        };
+        let mut failed = self.each(marks).filter(|(_, later)| later.is_failure() && !later.cell.is_allowed);
+        Some(match failed.find(|(column, _)| is_own_finally(*column)).filter(|(column, _)| *column != deciding) {
+            Some((column, later)) => {
+                let reason = later.cell.cause.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
+                format!("{cause}; then {} failed too{reason}", self.columns[column].name)
+            }
+            None => cause,
+        })
     }
 
     /// Returns the reason why a row whose cells have all succeeded may not be done.
