@@ -236,7 +236,12 @@ pub async fn find_inquirer(services: &Services, asks: &Execution) -> Result<(Opt
     };
     let teams = services.rbac.teams().await?;
     let team = team_of_inquiry(&teams, asks, parent.as_deref()).map(|team| team.name.clone());
-    let target = parent.as_ref().map_or_else(|| Target::plain("inquiry"), |parent| Target::action(&parent.action));
+    let target = match &parent {
+        // A step of a nested list asks for the workflow that has the list.
+        Some(list) if asks.context.task().is_some() => Target::action(list.registered_action()),
+        Some(parent) => Target::action(&parent.action),
+        None => Target::plain("inquiry"),
+    };
     Ok((parent, Target { shown: Some("inquiry".to_owned()), team, ..target }))
 }
 
