@@ -3,14 +3,16 @@
 use anyhow::Result;
 use model::Status;
 
-use super::{completion, require};
+use super::{cleanup, completion, require};
 use crate::scenario::{Pack, Switch, User};
 use crate::simulation::Simulation;
 
 pub fn at_end(sim: &Simulation) -> Result<()> {
     let (world, journal) = (&sim.world, &sim.node.journal);
     for work in world.all().filter(|work| work.pack().is_some() && work.has_started && !work.may_be_purged) {
-        let is_half_done = work.status == Status::Canceled && completion::was_halted_by_policy(world, work);
+        let has_unclean_item = cleanup::failed_item_cleanup(world, work).is_some() && !world.may_be_forced(work);
+        let is_half_done =
+            work.status == Status::Canceled && (completion::was_halted_by_policy(world, work) || has_unclean_item);
         let is_retried = world.all().any(|other| other.retried() == Some(work.liveaction_id));
         if !(work.status.is_failed() || is_half_done) || is_retried {
             continue;

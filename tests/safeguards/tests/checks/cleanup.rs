@@ -2,9 +2,10 @@
 
 use anyhow::Result;
 use model::Status;
+use model::execution::CancelMode;
 
 use super::{completion, require};
-use crate::scenario::{CLEANUP_SECONDS, Cleanup, Deciders, Job, Switch, Task, WORK, Workflow};
+use crate::scenario::{CLEANUP_SECONDS, Cleanup, Deciders, Job, LIST, Switch, Task, WORK, Workflow};
 use crate::world::{Work, World};
 
 fn tasks_of<'a>(world: &'a World, workflow: &'a Work) -> impl Iterator<Item = &'a Work> {
@@ -14,6 +15,9 @@ fn tasks_of<'a>(world: &'a World, workflow: &'a Work) -> impl Iterator<Item = &'
 pub fn on_request(world: &World, work: &Work) -> Result<()> {
     let Some(workflow) = world.parent(work).filter(|_| world.task_of(work).is_some()) else { return Ok(()) };
     let section = world.cleanup_of(work);
+    if workflow.action == LIST && section.is_none() {
+        require_restart(world, workflow, work)?;
+    }
     for earlier in tasks_of(world, workflow).filter(|task| task.id != work.id) {
         if section.is_some() && world.cleanup_of(earlier) == section {
             require!(earlier.task_name() != work.task_name(), "cleanup-once-and-last", "{work} repeats {earlier}");
@@ -29,11 +33,32 @@ pub fn on_request(world: &World, work: &Work) -> Result<()> {
     Ok(())
 }
 
+/// Checks that an item whose cleanup has run doesn't continue in the middle of its list.
+fn require_restart(world: &World, list: &Work, step: &Work) -> Result<()> {
+    let runs = world.all().filter(|run| run.action == LIST && world.first_run(run) == world.first_run(list));
+    let tasks = Vec::from_iter(runs.flat_map(|run| tasks_of(world, run)));
+    let cleanups = tasks.iter().filter(|task| task.has_started && world.cleanup_of(task).is_some());
+    let Some(cleanup) = cleanups.max_by_key(|task| task.index) else { return Ok(()) };
+    let is_first = |task: &Work| world.task_of(task).is_some_and(|own| own.cleanup.is_none() && own.after.is_empty());
+    let has_restarted = tasks.iter().any(|task| task.index > cleanup.index && is_first(task));
+    require!(has_restarted, "item-starts-again", "{step} continues after {cleanup}");
+    Ok(())
+}
+
+/// Returns a failed cleanup task of one of a workflow's items.
+pub fn failed_item_cleanup<'a>(world: &'a World, workflow: &'a Work) -> Option<&'a Work> {
+    let tasks = tasks_of(world, workflow).filter(|list| list.action == LIST).flat_map(|list| tasks_of(world, list));
+    tasks.filter(|task| world.cleanup_of(task).is_some()).find(|task| task.status.is_failed())
+}
+
 pub fn on_completion(world: &World, work: &Work) -> Result<()> {
     let Some(workflow) = world.scenario.workflows.get(&work.action) else { return Ok(()) };
     let has_run = |section| tasks_of(world, work).any(|task| world.cleanup_of(task) == section);
     let hides_failure = work.status == Status::Succeeded && has_run(Some(Cleanup::OnFailure));
     require!(!hides_failure, "failure-shows", "{work} succeeded after on_failure");
+    if let Some(failed) = failed_item_cleanup(world, work).filter(|_| !world.may_be_forced(work)) {
+        require!(work.status != Status::Succeeded, "failure-shows", "{work} succeeded although {failed} has failed");
+    }
     let has_timed_out =
         workflow.short_cleanup && work.cleanup_time.is_some_and(|time| time.as_secs() + 1 >= CLEANUP_SECONDS);
     if world.may_be_forced(work) || work.is_lost || has_timed_out || !has_run(None) {
@@ -47,6 +72,8 @@ pub fn on_completion(world: &World, work: &Work) -> Result<()> {
             Status::Failed => {
                 runs(Cleanup::Finally).filter(|task| task.status == Status::Succeeded).count() == final_tasks
             }
+            Status::Canceled if work.action == LIST => tasks_of(world, work)
+                .any(|task| world.cleanup_of(task).is_none() && task.cancel_mode == CancelMode::Timeout),
             Status::Canceled => {
                 completion::was_halted_by_policy(world, work)
                     && runs(Cleanup::Finally).all(|task| task.status != Status::Canceled)

@@ -55,7 +55,7 @@ pub fn definition(scenario: &Scenario, setup: &Setup, action: &str) -> String {
                 document["timeout"] = json!(timeout);
             }
             let can_be_steps = action != RESTORE && setup.has(&Switch::SecondEdition(Pack::Ops));
-            as_steps(workflow, &document).filter(|_| can_be_steps).unwrap_or(document)
+            as_steps(scenario, setup, workflow, &document).filter(|_| can_be_steps).unwrap_or(document)
         }
         Language::Mistral => json!({"version": "2.0", action: {"input": INPUT, "tasks": tasks(mistral_task)}}),
         Language::Chain => chain(scenario, setup, action),
@@ -64,7 +64,7 @@ pub fn definition(scenario: &Scenario, setup: &Setup, action: &str) -> String {
 }
 
 /// Writes an Orquesta definition as steps, if they can say the same.
-fn as_steps(workflow: &Workflow, document: &Value) -> Option<Value> {
+fn as_steps(scenario: &Scenario, setup: &Setup, workflow: &Workflow, document: &Value) -> Option<Value> {
     let parameters = Map::from_iter(model::texts(document.get("input")).into_iter().map(|name| (name, json!({}))));
     let mut file = json!({"parameters": parameters, "output": document["output"][0]});
     for (section, key) in
@@ -90,6 +90,12 @@ fn as_steps(workflow: &Workflow, document: &Value) -> Option<Value> {
             if let Some(Value::Object(with)) = step.remove("with") {
                 step.extend(with.into_iter().filter(|(key, _)| key != "items"));
                 step.insert("for_each".to_owned(), (0..task.items?).collect());
+            }
+            if task.action() == LIST {
+                let list: Map<String, Value> = serde_json::from_str(&definition(scenario, setup, LIST)).ok()?;
+                list.get("steps")?;
+                step.retain(|key, _| key != "action" && key != "input");
+                step.extend(list.into_iter().filter(|(key, _)| ["steps", "on_failure", "finally"].contains(&&**key)));
             }
             steps.push(step);
         }
@@ -215,7 +221,7 @@ fn portable_input(action: &str, workflow: &Workflow, task: &str) -> Value {
         Language::Chain => format!("{{{{ {variable} }}}}"),
     });
     machine.push_str(match workflow.language {
-        Language::Orquesta if workflow.tasks[task].items.is_some() => "/<% item(i) %>",
+        Language::Orquesta if workflow.tasks[task].items.is_some() || action == LIST => "/<% item(i) %>",
         Language::Mistral if workflow.tasks[task].items.is_some() => "/<% $.i %>",
         _ => "",
     });

@@ -58,7 +58,7 @@ pub fn of_pack(pack: Pack, scenario: &Scenario, setup: &Setup) -> Vec<File> {
         File { path: SCRIPT.to_owned(), text: setup.value(pack, Part::Script) },
     ];
     let actions = [WORK, WIPE].into_iter().chain(scenario.workflows.keys().map(String::as_str));
-    for reference in actions.filter(|action| Pack::of(action) == Some(pack)) {
+    for reference in actions.filter(|action| Pack::of(action) == Some(pack) && *action != LIST) {
         let (name, metadata) = (pack_and_name(setup.name_of(reference)).1, action(scenario, setup, reference));
         if metadata["internal"] != true {
             files.push(alias(setup.name_of(reference)));

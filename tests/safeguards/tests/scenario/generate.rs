@@ -121,6 +121,9 @@ pub fn generate(seed: u64) -> Scenario {
     if dice.chance(dice.by_theme([0, 60, 0, 0, 0])) {
         dice.add_item_edits(&mut scenario);
     }
+    if dice.chance(dice.by_theme([15, 25, 0, 10, 35])) {
+        dice.add_list(&mut scenario);
+    }
     scenario
 }
 
@@ -408,6 +411,47 @@ impl Dice {
         }
         steps.push(Step::Drain);
         scenario.steps.splice(0..0, steps);
+    }
+
+    /// Replaces the outermost workflow by steps that loop over a nested list with a cleanup.
+    fn add_list(&mut self, scenario: &mut Scenario) {
+        let callees = &self.workflows[1..];
+        let mut sequence = |tasks: &[(&str, Option<Cleanup>)]| {
+            let mut workflow = Workflow::default();
+            let mut previous: Option<(&str, Option<Cleanup>)> = None;
+            for &(name, cleanup) in tasks {
+                if cleanup.is_some() && name != "enable" && self.chance(40) {
+                    continue;
+                }
+                let before = previous.replace((name, cleanup)).filter(|(_, section)| *section == cleanup);
+                let after = Vec::from_iter(before.map(|(name, _)| name.to_owned()));
+                let callees = if name == "upgrade" { callees } else { &[] };
+                let task = Task { does: self.job(false, callees), after, cleanup, ..Task::default() };
+                workflow.tasks.insert(name.to_owned(), task);
+            }
+            workflow
+        };
+        let [undo, last] = [Cleanup::OnFailure, Cleanup::Finally].map(Some);
+        let list = sequence(&[("drain", None), ("upgrade", None), ("revert", undo), ("enable", last)]);
+        let mut outer = sequence(&[("a", None), ("b", None), ("undo", undo), ("last", last)]);
+        let timeout = |d: &mut Self| d.one_of(&[1, 3, 10]);
+        outer.timeout = self.maybe(15, timeout);
+        let task = Task {
+            does: Job::Call(LIST.to_owned()),
+            items: Some(self.one_of(&[2, 3])),
+            batch: Some(self.one_of(&[1, 2])),
+            max_failures: self.below(2),
+            retried: self.chance(15),
+            timeout: self.maybe(25, timeout),
+            ..Task::default()
+        };
+        outer.tasks.insert("a".to_owned(), task);
+        scenario.workflows.extend([(WORKFLOWS[0].to_owned(), outer), (LIST.to_owned(), list)]);
+        let edition = Switch::SecondEdition(Pack::Ops);
+        scenario.steps.retain(|step| *step != Step::Flip(edition.clone()));
+        if !scenario.initially.contains(&edition) {
+            scenario.initially.push(edition);
+        }
     }
 
     /// Registers hosts, which then change.

@@ -78,6 +78,17 @@ impl Scenario {
         self.files && self.has_action(action) && self.workflows.get(action).is_none_or(is_orquesta)
     }
 
+    /// Only steps have nested lists, so a scenario with one must keep its edition.
+    fn has_valid_list(&self) -> bool {
+        if !self.workflows.contains_key(LIST) {
+            return true;
+        }
+        let is_loop = |task: &Task| task.action() == LIST && task.items.is_some();
+        self.workflows.get(WORKFLOWS[0]).and_then(|outer| outer.tasks.get("a")).is_some_and(is_loop)
+            && !self.steps.contains(&Step::Flip(Switch::SecondEdition(Pack::Ops)))
+            && definition(self, &Setup::new(self), WORKFLOWS[0]).contains("\"steps\"")
+    }
+
     /// Returns `false` if it refers to an action that doesn't exist, or has an invalid workflow.
     fn is_valid(&self) -> bool {
         let called = self.workflows.values().flat_map(|workflow| workflow.tasks.values()).map(Task::action);
@@ -85,6 +96,7 @@ impl Scenario {
         let mut used = called.chain(limited).chain(self.rule.iter().map(|rule| rule.action.as_str()));
         used.all(|action| [APPROVE, ASK, WAIT, PING, ALL_OF_OPS].contains(&action) || self.has_action(action))
             && self.workflows.values().all(Workflow::is_valid)
+            && self.has_valid_list()
             && self
                 .workflows
                 .get(RESTORE)

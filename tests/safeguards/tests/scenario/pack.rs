@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 
 /// A workflow calls only later ones.
 pub const WORKFLOWS: [&str; 3] = ["ops.outer", "ops.middle", "ops.inner"];
+/// The nested list that can be the task `a` of the outermost workflow. The model takes it for a workflow with this ref.
+pub const LIST: &str = "ops.outer/a";
 /// A stand-in action.
 pub const WORK: &str = "ops.work";
 /// Its name after a renaming. The model knows it by its first name.

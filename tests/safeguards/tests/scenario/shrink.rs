@@ -38,7 +38,7 @@ pub fn prune(mut value: Value, mut is_acceptable: impl FnMut(&Value) -> bool) ->
                 value = candidate;
             }
         }
-        pointers.extend(keys(&value, &pointer).iter().rev().map(|key| format!("{pointer}/{key}")));
+        pointers.extend(keys(&value, &pointer).iter().rev().map(|key| format!("{pointer}/{}", key.replace('/', "~1"))));
     }
     value
 }

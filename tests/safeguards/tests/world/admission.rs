@@ -3,7 +3,7 @@
 use model::Status;
 
 use super::{Work, World};
-use crate::scenario::{Choices, Effect, PING, Pack, Setup, Switch, User, WIPE, WORK};
+use crate::scenario::{Choices, Effect, LIST, PING, Pack, Setup, Switch, User, WIPE, WORK, WORKFLOWS};
 
 impl World<'_> {
     pub fn setup(&self) -> &Setup {
@@ -52,7 +52,7 @@ impl World<'_> {
             | Switch::PoolWithdrawn
             | Switch::HostsWithdrawn => action == WORK,
             Switch::Internal => action == WORK && workflow.is_none(),
-            Switch::Disabled(disabled) => action == disabled,
+            Switch::Disabled(disabled) => action == disabled || (action == LIST && disabled == WORKFLOWS[0]),
             Switch::RunnerDisabled => [WORK, WIPE].contains(&action),
             Switch::HostRetired => action == WORK && host == "web0",
             Switch::OfferWithdrawn => {

@@ -203,7 +203,7 @@ impl<'a> World<'a> {
 
     /// Returns what the pack says about the approval with this route.
     pub fn approval(&self, route: &str) -> Option<Approval> {
-        let (workflow, task) = route.split_once('/')?;
+        let (workflow, task) = route.rsplit_once('/')?;
         match self.scenario.workflows.get(workflow)?.tasks.get(task)?.does {
             Job::Approve(approval) => Some(approval),
             _ => None,

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{Work, World};
 use crate::node::Entry;
-use crate::scenario::{Cleanup, Pack, RENAMED_WORK, Switch, User, WORK};
+use crate::scenario::{Cleanup, LIST, Pack, RENAMED_WORK, Switch, User, WORK};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Change {
@@ -58,6 +58,7 @@ impl World<'_> {
         let drafter = self.drafts.get(&(work.action.clone(), work.target.clone()));
         match work.continues().and_then(|id| self.find(id)) {
             Some(original) => original.author,
+            None if work.action == LIST => self.parent(work)?.author,
             None if self.scenario.teams => work.pack().filter(|pack| self.has_team(*pack)).map(Pack::team),
             None => {
                 // Inside a workflow, it may have the files of any revision since the first request.
@@ -121,6 +122,7 @@ impl World<'_> {
                 && self.first_run(self.root(other)) == self.first_run(root)
         };
         let is_late_item = work.task().is_some_and(|(_, item)| item.is_some()) && !self.all().any(is_same_item);
+        let is_in_list = self.parent(work).is_some_and(|list| list.action == LIST);
         let server = &work.context.server;
         let situations = [
             ("ran", true),
@@ -143,6 +145,13 @@ impl World<'_> {
             ("ran as an item", work.task().is_some_and(|(_, item)| item.is_some())),
             ("ran as cleanup", self.cleanup_of(work).is_some()),
             ("ran as cleanup after a cancellation", self.cleanup_of(work).is_some() && root.is_canceled),
+            ("ran as an item's cleanup", is_in_list && self.cleanup_of(work).is_some()),
+            (
+                "ran as an item started again after its cleanup",
+                is_in_list
+                    && work.task_name() == Some("drain")
+                    && self.parent(work).is_some_and(|list| list.continues().is_some()),
+            ),
             ("ran in a batch", self.task_of(work).is_some_and(|task| task.batch.is_some())),
             ("ran as a team", self.scenario.teams),
             ("ran as a team after an approval", self.scenario.teams && is_gated),

@@ -8,7 +8,7 @@ use model::{Execution, Id, Status, Timestamp};
 use serde_json::Value;
 
 use crate::node::Input;
-use crate::scenario::{APPROVE, JOB, POLICY_ROUTE, Pack, User};
+use crate::scenario::{APPROVE, JOB, LIST, POLICY_ROUTE, Pack, User};
 
 pub struct Work {
     /// As of its latest status.
@@ -69,7 +69,9 @@ impl Deref for Work {
 
 impl Work {
     pub fn parameter(&self, name: &str) -> &str {
-        self.parameters.as_parsed().and_then(|all| all.get(name)).and_then(Value::as_str).unwrap_or_default()
+        // A nested list has the parameters of its workflow below one name.
+        let all = self.parameters.as_parsed().map(|all| if self.action == LIST { &all["parameters"] } else { all });
+        all.and_then(|all| all.get(name)).and_then(Value::as_str).unwrap_or_default()
     }
 
     pub fn pack(&self) -> Option<Pack> {
