@@ -2,7 +2,8 @@
 
 use api::actions::{GetAction, GetActionParameters};
 use api::executions::{
-    CreateExecution, GetExecution, NewExecution, PreviewRerun, RerunExecution, RerunOptions, RerunPreview, RerunStart,
+    CreateExecution, ExecutionPreview, GetExecution, NewExecution, PreviewExecution, PreviewRerun, RerunExecution,
+    RerunOptions, RerunPreview, RerunStart,
 };
 use api::runner_types::{ListRunnerTypes, RunnerTypeListQuery};
 use api_client::IntoRequest;
@@ -14,6 +15,7 @@ use crate::args::{argument, flag, option, resource_name};
 use crate::command::Command;
 use crate::context::Context;
 use crate::error::{Error, Result};
+use crate::output::control::escape;
 use crate::output::{execution, help, value};
 use crate::params::{self, Schemas};
 use crate::terminal::print_line;
@@ -29,6 +31,7 @@ pub fn arguments() -> Vec<Arg> {
     let arguments = [
         option("--trace-tag --trace_tag", "Tag of the trace that this execution starts"),
         option("--trace-id", "ID of an existing trace to add the execution to"),
+        flag("--dry-run", "Check the request, list its hosts and what it would wait for, and start nothing"),
         option("-u --user", "Run the action as this user (administrators only)"),
         argument("ref-or-id", "Reference (pack.name) or ID of the action").required(false).value_parser(resource_name),
         parameters(
@@ -104,6 +107,9 @@ pub async fn run(context: &Context, waits: bool) -> Result<()> {
         override_window: matches.text("override-window"),
         ..NewExecution::default()
     };
+    if matches.has("dry-run") {
+        return dry_run(context, &execution).await;
+    }
     match context.client.document(CreateExecution.body(&execution)).await {
         Ok(started) => follow(context, started, waits).await,
         // for an unknown action this is a bad request: report it as if the action had been looked up first
@@ -114,6 +120,25 @@ pub async fn run(context: &Context, waits: bool) -> Result<()> {
         },
         Err(error) => Err(error),
     }
+}
+
+async fn dry_run(context: &Context, execution: &NewExecution) -> Result<()> {
+    let preview = match context.client.call(PreviewExecution.body(execution)).await {
+        Err(Error::Http { status: 404 | 405, .. }) => {
+            return Err(Error::failed("This server is too old for --dry-run. Nothing was started."));
+        }
+        preview => preview?,
+    };
+    if let Some(data) = context.style.format.data(&json!(preview)) {
+        print_line(&data);
+        return Ok(());
+    }
+    let ExecutionPreview { hosts, waits, .. } = preview;
+    let place = if hosts.is_empty() { String::new() } else { format!(" on {}", hosts.join(", ")) };
+    print_line(&escape(&format!("This would run {}{place}.", execution.action)));
+    waits.iter().for_each(|wait| print_line(&escape(wait)));
+    print_line("This was a dry run: nothing was started.");
+    Ok(())
 }
 
 /// Improves the error for a bad request with what the action's parameters tell.
@@ -268,6 +293,7 @@ fn show_preview(context: &Context, preview: &RerunPreview) {
     if !preview.later.is_empty() {
         print_line(&format!("Tasks that may follow: {}", preview.later.join(", ")));
     }
+    preview.waits.iter().for_each(|wait| print_line(&escape(wait)));
 }
 
 /// Continues after the start. A rejected request says that the action has started, so that nobody runs it again.

@@ -143,7 +143,8 @@ async fn release(context: &Context) -> Result<()> {
 
 async fn delete(context: &Context) -> Result<()> {
     let name = name(context)?;
-    context.client.send(DeleteHost { name: name.clone() }).await?;
+    let answer = context.client.send(DeleteHost { name: name.clone() }).await?;
+    answer.warnings().iter().for_each(|warning| print_warning(warning));
     print_line(&format!("Host \"{name}\" was deleted. Waiting executions that have selected it will fail."));
     Ok(())
 }

@@ -1,6 +1,9 @@
 //! Hosts as tables for people.
 
-use api::hosts::{GetHost, HostAccess, HostAccessKind, HostListQuery, LastLoginTest, ListHosts, ListedHost};
+use api::executions::ProtectionKind;
+use api::hosts::{
+    GetHost, HostAccess, HostAccessKind, HostListQuery, HostPolicy, LastLoginTest, ListHosts, ListedHost,
+};
 use api_client::IntoRequest;
 use serde_json::{Value, json};
 
@@ -9,13 +12,15 @@ use crate::error::Result;
 use crate::output::{Format, value};
 
 const COLUMNS: [&str; 6] = ["name", "login", "groups", "key", "state", "last_test"];
+/// A further column, if policies protect some of the hosts.
+const PROTECTION: &str = "protection";
 
 /// Returns `true` if the fields of the API are wanted.
 fn is_for_programs(context: &Context) -> bool {
     context.style.format != Format::Human || context.everything() || context.attributes().is_some()
 }
 
-fn row(ListedHost { host, last_test, has_kept_lock }: &ListedHost) -> Value {
+fn row(ListedHost { host, last_test, has_kept_lock, .. }: &ListedHost) -> Value {
     let states = [
         host.maintenance.as_ref().map(ToString::to_string),
         has_kept_lock.then(|| "locked, because work may still be running".to_owned()),
@@ -38,6 +43,17 @@ fn describe_test(test: &LastLoginTest) -> String {
     format!("{outcome}, {}", test.at.to_datetime().format("%Y-%m-%d %H:%M UTC"))
 }
 
+fn name_protection(HostPolicy { kind, through, .. }: &HostPolicy) -> String {
+    match kind {
+        ProtectionKind::Approval => format!("approval ({through})"),
+        ProtectionKind::Window => format!("window ({through})"),
+    }
+}
+
+fn describe_protection(HostPolicy { policy, through, description, .. }: &HostPolicy) -> String {
+    format!("policy {policy}, through {through}: {description}")
+}
+
 fn describe(HostAccess { kind, name, through, permissions, users }: &HostAccess) -> String {
     let users = if users.is_empty() { "no users".to_owned() } else { users.join(", ") };
     match kind {
@@ -52,7 +68,15 @@ pub async fn list(context: &Context) -> Result<()> {
         let documents = context.client.send(request).await?.documents();
         context.show_list(&documents, &context.columns(&documents, &value::union(&documents)));
     } else {
-        context.show_list(&Vec::from_iter(context.client.call(request).await?.iter().map(row)), &COLUMNS);
+        let hosts = context.client.call(request).await?;
+        let with_protection = |host: &ListedHost| {
+            let mut shown = row(host);
+            shown[PROTECTION] = Vec::from_iter(host.protection.iter().map(name_protection)).join("\n").into();
+            shown
+        };
+        let has_protection = hosts.iter().any(|host| !host.protection.is_empty());
+        let columns = Vec::from_iter(COLUMNS.into_iter().chain(has_protection.then_some(PROTECTION)));
+        context.show_list(&Vec::from_iter(hosts.iter().map(with_protection)), &columns);
     }
     Ok(())
 }
@@ -64,7 +88,9 @@ pub async fn get(context: &Context) -> Result<()> {
         return Ok(());
     }
     let has_kept_lock = details.lock.as_ref().is_some_and(|lock| lock.is_kept);
-    let listed = ListedHost { host: details.host, last_test: details.last_test, has_kept_lock };
+    let protection = Vec::from_iter(details.protection.iter().map(describe_protection)).join("\n");
+    let listed =
+        ListedHost { host: details.host, last_test: details.last_test, has_kept_lock, protection: details.protection };
     let host = &listed.host;
     let mut shown = row(&listed);
     let access = match &details.access {
@@ -76,6 +102,7 @@ pub async fn get(context: &Context) -> Result<()> {
     for (name, text) in [
         ("lock", details.lock.as_ref().map(|lock| lock.message.clone())),
         ("test_failure", listed.last_test.as_ref().and_then(|test| test.cause.clone())),
+        (PROTECTION, Some(protection).filter(|text| !text.is_empty())),
         ("access", Some(access)),
         ("host_keys", Some(trusted)),
         ("rejected_key", rejected),

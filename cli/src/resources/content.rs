@@ -86,7 +86,7 @@ pub static POLICY: Resource = Resource {
     name: "policy",
     title: "Policy",
     nouns: ["policy", "policies"],
-    about: "Manage policies, which limit or retry the executions of an action",
+    about: "Manage policies, which limit or retry the executions of an action, or protect hosts",
     id: "ref-or-id",
     verbs: &[Verb::List, Verb::Get, Verb::Create, Verb::Update, Verb::Delete, Verb::Clone],
     columns: &["ref", "resource_ref", "policy_type", "enabled"],

@@ -43,6 +43,20 @@ pub struct ListedHost {
     /// The host is locked, because work that has ended may still run there.
     #[serde(default)]
     pub has_kept_lock: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub protection: Vec<HostPolicy>,
+}
+
+/// An enabled policy that protects a host.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct HostPolicy {
+    /// Ref of the policy.
+    pub policy: String,
+    pub kind: crate::executions::ProtectionKind,
+    /// The selector that covers the host.
+    pub through: String,
+    /// Its effect, for people.
+    pub description: String,
 }
 
 /// The latest test of a host's login. A change of its address, port, user or key discards the test.
@@ -72,6 +86,8 @@ pub struct HostDetails {
     pub lock: Option<HostLock>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_test: Option<LastLoginTest>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub protection: Vec<HostPolicy>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]

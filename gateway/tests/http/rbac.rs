@@ -102,7 +102,7 @@ pub fn body(pattern: &str) -> Value {
         "/actions/{ref}/clone" => json!({"dest_pack": "acme", "dest_action": "copy"}),
         "/rules" => rule("acme", "acme.noop", webhook("x")),
         "/rulemutes" => json!({"pack": "acme", "duration": "1h", "reason": "x"}),
-        "/executions" => json!({"action": "acme.noop"}),
+        "/executions" | "/executions/preview" => json!({"action": "acme.noop"}),
         "/aliasexecution" => json!({"name": "x", "format": "x", "command": "x", "source_channel": "c"}),
         "/aliasexecution/match_and_execute" => json!({"command": "x", "source_channel": "c", "user": "u"}),
         "/actionalias/match" => json!({"command": "x"}),

@@ -127,6 +127,17 @@ pub enum Denial {
     SharedSecrets { names: String },
     #[error("You can't continue someone else's run, because it has secrets. Start a new run.")]
     SharedContinuation,
+    #[error(
+        "Only an administrator can create, change or remove the policy {policy}, because it protects \"{target}\". \
+         Actions, rules and workflows can't do so."
+    )]
+    HostPolicy { policy: String, target: String },
+}
+
+impl Denial {
+    pub fn host_policy(policy: &model::Policy) -> Self {
+        Self::HostPolicy { policy: policy.reference.clone(), target: policy.resource_ref.clone() }
+    }
 }
 
 /// A resource that doesn't exist.

@@ -5,7 +5,7 @@ mod details;
 use api::inquiries::Approval;
 use async_trait::async_trait;
 use domain::executions::admit::approval_policy::host_lines;
-use domain::executions::record::large;
+use domain::executions::record::{kinds, large};
 use domain::executions::wait::approval::is_requester;
 use domain::executions::wait::approval_events;
 use domain::executions::wait::approval_settings::{Deciders, REMIND, check_title, reminder_delays};
@@ -76,7 +76,10 @@ impl Runner for ApprovalRunner {
             reminder_delays(run.parameters.runner.get(REMIND)).map_err(|error| AttemptError(error.to_string()))?;
         let Parameters { mut title, details, users, roles, route, allow_requester } = parameters;
         let mut details = details.unwrap_or_default();
-        if let Some(hosts) = hosts_of_workflow(run).await {
+        // The question of a policy names the hosts itself.
+        if let Some(hosts) = hosts_of_workflow(run).await
+            && !(kinds::is_guard(run.execution) && details.contains(&hosts))
+        {
             details = format!("{hosts}\n\n{details}").trim_end().to_owned();
         }
         if let Some(rerun) = run.execution.continuation.as_ref().filter(|rerun| !rerun.edits.is_empty()) {

@@ -14,6 +14,7 @@ use content::install::planning::staging;
 use content::install::python::{import_check, virtualenv};
 use content::install::source::index;
 use content::install::{InstallContext, Progress, installer as whole, packs_root, proxies};
+use content::registration::host_policies;
 use content::revisions::activation;
 use content::{InstallError, InstallRequest, Kind, RegisterOptions};
 use domain::executions::start::affected::Removal;
@@ -51,6 +52,7 @@ impl Runner for PackManagement {
         let parameters = run.parameters.action.clone();
         let limit = run.parameters.action.get("timeout").or_else(|| run.parameters.runner.get("timeout"));
         let seconds = limit.and_then(Value::as_u64).filter(|seconds| *seconds > 0).unwrap_or(DEFAULT_TIMEOUT);
+        let is_restricted = is_restricted(run).await?;
         let mut stdout = String::new();
         let mut report = |line: String| {
             let line = format!("{line}\n");
@@ -61,7 +63,7 @@ impl Runner for PackManagement {
         };
         // The work is never dropped half-way: it is told to stop and soon ends by itself.
         let stop = CancellationToken::new();
-        let mut work = pin!(perform(&context, &action, &user, &parameters, &stop));
+        let mut work = pin!(perform(&context, &action, &user, is_restricted, &parameters, &stop));
         let mut deadline = pin!(tokio::time::sleep(Duration::from_secs(seconds)));
         let mut stopped = None;
         let outcome = loop {
@@ -84,6 +86,13 @@ impl Runner for PackManagement {
         }
         Ok(ending(&action, outcome, stopped, &stdout))
     }
+}
+
+/// Returns `true` unless the run may change the policies that protect hosts.
+async fn is_restricted(run: &Attempt<'_>) -> Result<bool, AttemptError> {
+    let context = &run.execution.context;
+    let has_roles = run.services.rbac.current_rights().await?.is_some();
+    Ok(context.permissions.get().is_some() || (has_roles && context.server.by_administrator.get() != Some(&true)))
 }
 
 /// Builds the outcome. `stopped` holds the status and message for work that was told to stop.
@@ -137,12 +146,16 @@ async fn perform(
     context: &InstallContext,
     action: &str,
     user: &str,
+    is_restricted: bool,
     parameters: &Object,
     stop: &CancellationToken,
 ) -> Result<Value, InstallError> {
     let flag = |name: &str| parameters.get(name).and_then(Value::as_bool).unwrap_or(false);
     let text = |name: &str| parameters.get(name).and_then(Value::as_str).unwrap_or_default();
     let packs = texts(parameters.get("packs"));
+    if is_restricted && ["uninstall", "unload", "delete"].contains(&action) {
+        host_policies::require_none(&context.services, &packs).await?;
+    }
     match action {
         "install" => {
             let settings = PythonSettings {
@@ -168,6 +181,7 @@ async fn perform(
                     .get("only_packs")
                     .filter(|packs| packs.is_array())
                     .map(|packs| texts(Some(packs))),
+                is_restricted,
             };
             let installed = whole::install(context, &request, stop).await?;
             Ok(json!({"output": installed.to_output(), "plans": installed.plans}))
@@ -183,7 +197,14 @@ async fn perform(
         "download" => {
             let more = texts(parameters.get("dependency_list"));
             let packs = if more.is_empty() { packs } else { more };
-            whole::download(context, &packs, flag("force"), timeout(parameters), stop).await
+            let request = InstallRequest {
+                packs,
+                force: flag("force"),
+                timeout: timeout(parameters),
+                is_restricted,
+                ..InstallRequest::default()
+            };
+            whole::download(context, &request, stop).await
         }
         "unload" => {
             affected_work(context, &packs).await?.into_iter().for_each(|warning| context.progress.report(warning));

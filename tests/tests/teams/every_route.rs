@@ -142,7 +142,7 @@ fn body(path: &str, execution: &str) -> Value {
         "/aliasexecution/match_and_execute" => json!({"command": "run zebra", "user": "ana", "source_channel": "c"}),
         "/apikeys" => json!({"user": "zoe"}),
         "/apply" | "/apply/plan" => json!({"manifest": {"keys": {"zebra.run": "changed"}}}),
-        "/executions" | "/workflows/test" => json!({"action": "zebra.run"}),
+        "/executions" | "/executions/preview" | "/workflows/test" => json!({"action": "zebra.run"}),
         "/executions/bulk" | "/executions/bulk/count" => json!({"change": "cancel", "ids": [execution]}),
         "/expressions/evaluate" => json!({"execution": execution, "expressions": ["<% ctx() %>"]}),
         "/keys/{name}" => json!({"name": "zebra.run", "value": "changed"}),

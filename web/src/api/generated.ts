@@ -897,6 +897,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/executions/preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check a request to run an action, and list its hosts and what it would wait for.
+         * @description Needs: The permission `action_execute`.
+         */
+        post: operations["post_executions_preview"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/executions/views/filters": {
         parameters: {
             query?: never;
@@ -5235,6 +5255,10 @@ export interface components {
             hosts_truncated?: boolean | null;
             /** @description Members of its groups that were left out, such as for maintenance. */
             skipped_hosts?: string[];
+            /** @description The protected hosts that a loop of its cleanup has left out, each with the reason. */
+            skipped_by_cleanup?: {
+                [key: string]: string;
+            };
             /** @description The users who approved it: by a policy, earlier in a workflow above it, or in one of its own tasks. */
             approved_by?: string[];
             /** @description For a task with `hosts`: the ref of the outermost workflow. */
@@ -5338,6 +5362,17 @@ export interface components {
         ExecutionParameters: {
             [key: string]: unknown;
         } | string;
+        /** @description The outcome of a request that is checked, but not carried out. */
+        ExecutionPreview: {
+            /** @description The hosts that its parameters name. A workflow's tasks may reach others. */
+            hosts: string[];
+            /** @description It would wait for an approval before it starts. */
+            needs_approval: boolean;
+            /** @description The policies on those hosts that would hold it up. */
+            protections: components["schemas"]["HostProtection"][];
+            /** @description A sentence for each approval and closed window that it would have to pass. */
+            waits: string[];
+        };
         /** @description An execution that is linked to another by a re-run. */
         ExecutionRerunLink: {
             id: string;
@@ -5629,6 +5664,7 @@ export interface components {
             /** @description Null unless a run with the policy `action.concurrency.host` has locked the host. */
             lock: components["schemas"]["HostLock"] | null;
             last_test?: components["schemas"]["LastLoginTest"] | null;
+            protection?: components["schemas"]["HostPolicy"][];
         };
         HostKey: {
             /** @description As `ssh-keygen -l` prints it: `SHA256:…`. */
@@ -5646,6 +5682,31 @@ export interface components {
             is_kept: boolean;
             /** @description The caller may release it now. */
             can_release: boolean;
+        };
+        /** @description An enabled policy that protects a host. */
+        HostPolicy: {
+            /** @description Ref of the policy. */
+            policy: string;
+            kind: components["schemas"]["ProtectionKind"];
+            /** @description The selector that covers the host. */
+            through: string;
+            /** @description Its effect, for people. */
+            description: string;
+        };
+        /** @description A policy that holds up a run because of its hosts. */
+        HostProtection: {
+            /** @description Ref of the policy. */
+            policy: string;
+            kind: components["schemas"]["ProtectionKind"];
+            /** @description Names of the run's registered hosts that the policy protects. */
+            hosts: string[];
+            /** @description For a window: its next opening. */
+            opens_at?: string | null;
+            /**
+             * @description `true` for a window that cancels the run instead of delaying it.
+             * @default false
+             */
+            cancels: boolean;
         };
         IndexCounts: {
             /** Format: uint */
@@ -5732,6 +5793,8 @@ export interface components {
             subject?: string | null;
             /** @description For an approval: the person who asked, or else the user whom the work runs as. */
             requested_by?: string | null;
+            /** @description For the approval of a policy on hosts: all hosts that it is about. */
+            protection?: components["schemas"]["HostProtection"] | null;
         };
         /** @description An entry of a list: a row with `view=row`, otherwise only the inquiry. */
         InquiryEntry: components["schemas"]["InquiryRow"] | components["schemas"]["Inquiry"];
@@ -5765,6 +5828,8 @@ export interface components {
             subject?: string | null;
             /** @description For an approval: the person who asked, or else the user whom the work runs as. */
             requested_by?: string | null;
+            /** @description For the approval of a policy on hosts: all hosts that it is about. */
+            protection?: components["schemas"]["HostProtection"] | null;
             /** @description The title of an approval, or the descriptions in the schema, as one line. */
             question: string;
             /** @description Status of the execution. */
@@ -5894,6 +5959,7 @@ export interface components {
              * @default false
              */
             has_kept_lock: boolean;
+            protection?: components["schemas"]["HostPolicy"][];
         };
         /** @description The request of an execution. */
         LiveAction: {
@@ -6363,7 +6429,7 @@ export interface components {
             /** @description When it got the permit, or began to wait. */
             since: string;
         };
-        /** @description A policy on an action. */
+        /** @description A policy on an action, or on hosts. */
         Policy: {
             id: string;
             uid: string;
@@ -6373,7 +6439,10 @@ export interface components {
             description?: string | null;
             /** @default true */
             enabled: boolean;
-            /** @description Ref of the action, which need not exist. For a window, it may be the start of refs followed by `*`. */
+            /**
+             * @description Ref of the action, which need not exist. For a window, it may be the start of refs followed by `*`. An approval or
+             *     a window may instead name `group:NAME` or `host:NAME`.
+             */
             resource_ref: string;
             policy_type: string;
             /** @default {} */
@@ -6459,6 +6528,8 @@ export interface components {
             /** @description Time since which it has had no runner. Always absent for the default pool. */
             unserved_since?: string | null;
         };
+        /** @enum {string} */
+        ProtectionKind: "approval" | "window";
         PurgeOutcome: {
             /**
              * Format: uint64
@@ -6730,6 +6801,8 @@ export interface components {
              * @default []
              */
             warnings: string[];
+            /** @description A sentence for each policy that would hold up its start. */
+            waits?: string[];
         };
         RerunStart: {
             /** @description The task and its item, as `tasks` spells them. Null if the whole action runs. */
@@ -8067,6 +8140,8 @@ export interface components {
             window?: string | null;
             /** @description The concurrency policies whose permits the execution waits for. */
             policies: components["schemas"]["PolicyWait"][];
+            /** @description The approvals of protected hosts for which the execution, or a task of its run, waits. */
+            protections?: components["schemas"]["HostProtection"][];
         };
         /**
          * @description The thing that an execution waits for, or from `no_majority` on the outage that holds it up.
@@ -8373,6 +8448,7 @@ export type ExecutionEntry = components['schemas']['ExecutionEntry'];
 export type ExecutionFile = components['schemas']['ExecutionFile'];
 export type ExecutionFilterValues = components['schemas']['ExecutionFilterValues'];
 export type ExecutionParameters = components['schemas']['ExecutionParameters'];
+export type ExecutionPreview = components['schemas']['ExecutionPreview'];
 export type ExecutionRerunLink = components['schemas']['ExecutionRerunLink'];
 export type ExecutionRow = components['schemas']['ExecutionRow'];
 export type ExecutionTable = components['schemas']['ExecutionTable'];
@@ -8400,6 +8476,8 @@ export type HostChoice = components['schemas']['HostChoice'];
 export type HostDetails = components['schemas']['HostDetails'];
 export type HostKey = components['schemas']['HostKey'];
 export type HostLock = components['schemas']['HostLock'];
+export type HostPolicy = components['schemas']['HostPolicy'];
+export type HostProtection = components['schemas']['HostProtection'];
 export type IndexCounts = components['schemas']['IndexCounts'];
 export type IndexErrorKind = components['schemas']['IndexErrorKind'];
 export type IndexStatus = components['schemas']['IndexStatus'];
@@ -8473,6 +8551,7 @@ export type PolicyPermits = components['schemas']['PolicyPermits'];
 export type PolicyType = components['schemas']['PolicyType'];
 export type PolicyWait = components['schemas']['PolicyWait'];
 export type Pool = components['schemas']['Pool'];
+export type ProtectionKind = components['schemas']['ProtectionKind'];
 export type PurgeOutcome = components['schemas']['PurgeOutcome'];
 export type PurgeProgress = components['schemas']['PurgeProgress'];
 export type PythonSettings = components['schemas']['PythonSettings'];
@@ -11116,6 +11195,63 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["BulkOperation"];
+                };
+            };
+        };
+    };
+    post_executions_preview: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Ref of the action. */
+                    action: string;
+                    parameters?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description Keys to add to the execution's context, such as `trace_context`. */
+                    context?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description Notifications, as in the definition of an action. */
+                    notify?: {
+                        [key: string]: unknown;
+                    } | null;
+                    callback?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description Reason to start even if the action's window is closed. Requires `action_override_window`. */
+                    override_window?: string | null;
+                    /** @description Marks the request in the audit log. Its parameters are never templates, and can set only what a share could. */
+                    via?: "mcp" | null;
+                    /** @description Name of the pool that runs the action, or a template. By default that of the action or its pack. */
+                    pool?: string | null;
+                    /**
+                     * Format: uint64
+                     * @description Milliseconds before the earliest start.
+                     */
+                    delay?: number | null;
+                    /** @description The caller by default. Only administrators may name another user. */
+                    user?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Check a request to run an action, and list its hosts and what it would wait for. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExecutionPreview"];
                 };
             };
         };

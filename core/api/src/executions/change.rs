@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_with::skip_serializing_none;
 
-use super::Execution;
+use super::{Execution, HostProtection};
 
 #[skip_serializing_none]
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -84,6 +84,19 @@ pub enum UpdateOutcome {
     },
 }
 
+/// The outcome of a request that is checked, but not carried out.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct ExecutionPreview {
+    /// The hosts that its parameters name. A workflow's tasks may reach others.
+    pub hosts: Vec<String>,
+    /// It would wait for an approval before it starts.
+    pub needs_approval: bool,
+    /// The policies on those hosts that would hold it up.
+    pub protections: Vec<HostProtection>,
+    /// A sentence for each approval and closed window that it would have to pass.
+    pub waits: Vec<String>,
+}
+
 /// The work with which a re-run would begin.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct RerunPreview {
@@ -97,6 +110,9 @@ pub struct RerunPreview {
     /// Work that stays undone even if the re-run succeeds.
     #[serde(default)]
     pub warnings: Vec<String>,
+    /// A sentence for each policy that would hold up its start.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waits: Vec<String>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]

@@ -38,6 +38,7 @@ use crate::{Empty, Raw, Text};
 endpoints! {
     ListExecutions: Api GET "/executions", query: ExecutionListQuery => Vec<ExecutionEntry>;
     CreateExecution: Api POST "/executions", query: SecretsQuery, body: NewExecution => Execution, status: CREATED;
+    PreviewExecution: Api POST "/executions/preview", body: NewExecution => ExecutionPreview;
     GetExecution { id }: Api GET "/executions/{id}", query: ExecutionQuery => Execution;
     UpdateExecution { id }: Api PUT "/executions/{id}", query: SecretsQuery, body: ExecutionUpdate => UpdateOutcome;
     CancelExecution { id }: Api DELETE "/executions/{id}", query: SecretsQuery => UpdateOutcome;

@@ -8,7 +8,7 @@ use model::execution::context::{CheckedUser, Field};
 use model::{ExecutionContext, Object};
 use serde_json::Value;
 
-use super::super::{pools, traces};
+use super::super::{policies, pools, traces};
 use super::prefer;
 use crate::http::duration::checked_millis;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec, body};
@@ -73,6 +73,15 @@ pub(crate) async fn start(
     draft: Option<String>,
     secrets: SecretsQuery,
 ) -> Result<Response<Execution>> {
+    let request = describe(ctx, body, draft).await?;
+    let wait = prefer::wait_limit(ctx);
+    let execution = executions::request(ctx.services(), request).await?;
+    tracing::debug!(execution = %execution.id, action = execution.action, "requested");
+    prefer::respond(ctx, &execution, wait, secrets).await
+}
+
+/// Checks a request, and describes it to admission.
+pub(super) async fn describe(ctx: &RequestContext, body: NewExecution, draft: Option<String>) -> Result<Call> {
     ctx.audit.set_via(body.via);
     let user = ctx.user_of(body.user)?;
     let mut context = body.context.unwrap_or_default();
@@ -91,7 +100,8 @@ pub(crate) async fn start(
     if let Some(reason) = &body.override_window {
         context.set_window_override(super::window_override::authorize(ctx, &body.action, "override_window", reason)?);
     }
-    let request = Call {
+    policies::on_hosts::pass_on_right(ctx, &body.action, &mut context);
+    Ok(Call {
         requester: requester(ctx),
         context,
         delay: checked_millis("delay", body.delay)?,
@@ -102,9 +112,5 @@ pub(crate) async fn start(
         gives_only_values: body.via.is_some(),
         draft,
         ..Call::new(&user, &body.action, body.parameters.unwrap_or_default())
-    };
-    let wait = prefer::wait_limit(ctx);
-    let execution = executions::request(ctx.services(), request).await?;
-    tracing::debug!(execution = %execution.id, action = execution.action, "requested");
-    prefer::respond(ctx, &execution, wait, secrets).await
+    })
 }

@@ -18,6 +18,7 @@ mod output_search;
 pub(crate) mod output_sources;
 mod output_text;
 mod prefer;
+mod preview;
 mod read;
 mod rerun;
 pub mod row;
@@ -44,6 +45,7 @@ pub fn routes() -> Vec<Route> {
     routes_of![
         endpoints::ListExecutions,
         endpoints::CreateExecution,
+        endpoints::PreviewExecution,
         endpoints::GetExecutionFilterValues,
         endpoints::GetExecutionHistogram,
         endpoints::ListExecutionWaits,

@@ -2,6 +2,7 @@
 
 use api::executions::{Execution, PreviewRerun, RerunExecution, RerunPreview, RerunStart};
 use auth::{Permission, Target};
+use domain::executions::admit::hosts::protection;
 use domain::executions::{self, Rerun, RerunOptions};
 use model::{ExecutionContext, Object, WorkflowLanguage};
 
@@ -43,7 +44,9 @@ impl Handler for PreviewRerun {
                 }
             }
         };
+        let protections = protection::preview(ctx.services(), rerun).await?;
         Response::json(&RerunPreview {
+            waits: super::preview::waits(ctx.services(), rerun, &protections).await?,
             needs_approval: !rerun.awaited_approvals.is_empty(),
             rolled_back_by: Some(preview.rolled_back_by.unwrap_or_default()),
             ..preview

@@ -12,6 +12,7 @@ use store::Query;
 
 use super::search::Words;
 use super::{can, login_test, show};
+use crate::api::policies::on_hosts;
 use crate::http::{Handler, Page, RequestContext, Response, Result, RouteAccess, Spec, count_headers};
 
 impl Handler for ListHosts {
@@ -27,7 +28,9 @@ impl Handler for ListHosts {
             None => read_all(&filter, page).await?,
         };
         let tests = LastTests::read(services, &found).await?;
+        let policies = services.catalog.host_policies().await?;
         let listed = Vec::from_iter(found.into_iter().map(|host| ListedHost {
+            protection: on_hosts::of_host(policies.iter().map(AsRef::as_ref), &host, filter.now),
             last_test: login_test::last(&ctx, &host, &tests),
             has_kept_lock: filter.has_kept_lock(&host),
             host: show(&ctx, host),

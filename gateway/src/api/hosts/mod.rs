@@ -5,6 +5,7 @@ mod list;
 pub(crate) mod locks;
 mod login_test;
 mod maintenance;
+mod protection;
 mod search;
 
 use api::Empty;
@@ -22,6 +23,7 @@ use model::{Role, RoleAssignment, SshKey, Versioned};
 use store::{Query, StoreExt};
 
 use crate::api::definition_warnings::with_lines;
+use crate::api::policies::on_hosts;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec, etag};
 use crate::routes::routes_of;
 
@@ -84,7 +86,9 @@ impl Handler for GetHost {
         let services = ctx.services();
         let host = hosts::read(services, &self.name).await?;
         let tests = LastTests::read(services, std::slice::from_ref(&host.doc)).await?;
+        let policies = services.catalog.host_policies().await?;
         let details = HostDetails {
+            protection: on_hosts::of_host(policies.iter().map(AsRef::as_ref), &host, services.now()),
             access: if services.rbac.is_on() { Some(access(services, &host).await?) } else { None },
             can_maintain: can(&ctx, Permission::HostMaintain, &host)
                 && maintenance::protected(&ctx, &host).await?.is_none(),
@@ -129,7 +133,8 @@ impl Handler for SetHost {
             }
         };
         let teams = services.rbac.teams().await?;
-        let mut lines = auth::rbac::hosts::gains(old.as_deref(), &saved, &teams, &roles(services).await?);
+        let mut lines = protection::warnings(services, old.as_deref(), Some(&saved)).await?;
+        lines.extend(auth::rbac::hosts::gains(old.as_deref(), &saved, &teams, &roles(services).await?));
         lines.extend(
             saved
                 .source
@@ -145,7 +150,9 @@ impl Handler for DeleteHost {
     const SPEC: Spec = Spec::new("Delete a host.", RouteAccess::Admin).only_for_people().versioned();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
-        ctx.delete(ctx.check_preconditions(hosts::read(ctx.services(), &self.name).await?)?).await
+        let host = ctx.check_preconditions(hosts::read(ctx.services(), &self.name).await?)?;
+        let lines = protection::warnings(ctx.services(), Some(&host), None).await?;
+        Ok(with_lines(ctx.delete(host).await?, lines, |more| format!("Further warnings: {more}.")))
     }
 }
 

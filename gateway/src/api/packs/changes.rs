@@ -11,8 +11,8 @@ use domain::executions::basis::local_edits;
 use http::StatusCode;
 use store::{Batch, StoreError};
 
-use super::authors;
 use super::files::{self, directory, locate_in, not_written, place};
+use super::{authors, host_policies};
 use crate::http::{ApiError, RequestContext, Result};
 
 /// Change of one file, by its path relative to the pack.
@@ -60,6 +60,7 @@ pub(super) async fn write(ctx: &RequestContext, pack: &str, changes: &[FileChang
     if let Some(mut draft) = edit::begin(services, pack).await? {
         let paths = real_paths(draft.directory(), changes).await?;
         apply(draft.directory(), changes).await?;
+        host_policies::check_edit(ctx, pack, draft.directory(), &with_named(paths.clone(), changes)).await?;
         authors::record(ctx, pack, draft.directory(), changes).await?;
         draft.prepare(services, &ctx.identity.user, paths).await?;
         draft.commit(services, batch).await?;
@@ -68,6 +69,12 @@ pub(super) async fn write(ctx: &RequestContext, pack: &str, changes: &[FileChang
     }
     let missing = || ApiError::bad_request(format!("Directory for pack \"{pack}\" doesn't exist"));
     let root = directory(ctx, pack).await?.ok_or_else(missing)?;
+    let paths = with_named(real_paths(&root, changes).await?, changes);
+    if paths.iter().any(|path| Kind::of_file(path) == Some(Kind::Policy)) {
+        let copy = edit::copy(services, pack, root.clone()).await?;
+        apply(copy.path(), changes).await?;
+        host_policies::check_edit(ctx, pack, copy.path(), &paths).await?;
+    }
     let can_change_actions = can_change_actions(&root, changes).await?;
     let mut steps = Vec::new();
     let prepared = async {
@@ -122,6 +129,12 @@ pub(super) async fn real_paths(directory: &Path, changes: &[FileChange]) -> Resu
         (directory.to_owned(), Vec::from_iter(changes.iter().map(|change| PathBuf::from(&change.path))));
     let resolve = move || paths.iter().map(|path| authors::real_path(&root, path).display().to_string()).collect();
     tokio::task::spawn_blocking(resolve).await.map_err(ApiError::internal)
+}
+
+/// Adds the paths by which the request names the files: a directory of metadata may be a link.
+pub(super) fn with_named(mut real_paths: BTreeSet<String>, changes: &[FileChange]) -> BTreeSet<String> {
+    real_paths.extend(changes.iter().map(|change| change.path.clone()));
+    real_paths
 }
 
 /// Changes files in a copy of a pack. If one can't be changed, the others may have been.

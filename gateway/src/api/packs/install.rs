@@ -14,8 +14,10 @@ use model::AuditEvent;
 use model::resource::to_object;
 use model::{ExecutionContext, Object};
 
+use super::host_policies;
 use crate::api::definition_warnings::with_findings;
 use crate::api::executions::change::settle_user;
+use crate::api::policies::on_hosts;
 use crate::api::teams::installable_packs;
 use crate::auth::authorization::require_on;
 use crate::http::{Handler, RequestContext, Response, Result, RouteAccess, Spec};
@@ -30,6 +32,7 @@ async fn run(ctx: &RequestContext, action: &str, parameters: Object) -> Result<R
     let user = ctx.identity.user.as_str();
     let mut context = ExecutionContext::of_user(user);
     settle_user(ctx, user, &mut context).await?;
+    on_hosts::pass_on_right(ctx, action, &mut context);
     let request =
         Call { requester: Requester::Route, context, id: ctx.derived_id, ..Call::new(user, action, parameters) };
     let execution = executions::request(ctx.services(), request).await?;
@@ -108,6 +111,7 @@ impl Handler for PlanRegistration {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<RegisteredPacks>> {
         let (request, options) = registration(&ctx, Self::body(&ctx)?).await;
+        host_policies::check_registration(&ctx, &request).await?;
         let counts = content::registration::register::dry_run(ctx.services(), &request, &options).await?;
         let findings = content::lint::registration_warnings(ctx.services(), request.packs.as_deref()).await?;
         let warnings = Some([counts.warnings, counts.skipped, findings].concat());
@@ -129,6 +133,7 @@ impl Handler for RegisterPacks {
         if let Some(packs) = &request.packs {
             ctx.audit.set_resource(&packs.join(", "));
         }
+        host_policies::check_registration(&ctx, &request).await?;
         let mut counts = content::registration::register::register_with(ctx.services(), &request, &options).await?;
         for warning in content::stackstorm_dir::registration_warnings(&ctx.services().settings).await {
             tracing::warn!("{warning}");

@@ -5,6 +5,7 @@ pub mod changes;
 mod create;
 mod dependents;
 pub mod files;
+mod host_policies;
 mod index;
 mod install;
 mod named_resources;

@@ -11,6 +11,7 @@ use model::{AuditEvent, Pack};
 use tokio::sync::Semaphore;
 
 use super::{install, revisions};
+use crate::api::policies::on_hosts;
 use crate::api::teams::installable_packs;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 
@@ -43,6 +44,7 @@ impl Handler for PlanPacks {
             skip_dependencies: body.skip_dependencies == Some(true),
             options: install::options(body.keep_removed, body.keep_disabled),
             only_packs: installable_packs(&ctx)?,
+            is_restricted: !on_hosts::can_change(&ctx),
             ..InstallRequest::default()
         };
         let context = install_context(&ctx).await?;

@@ -14,8 +14,8 @@ use model::{Id, Object, Pack};
 use serde_json::Value;
 use store::Batch;
 
-use super::changes::{self, FileChange};
-use super::{authors, files};
+use super::changes::{self, FileChange, with_named};
+use super::{authors, files, host_policies};
 use crate::api::definition_warnings::of_author;
 use crate::api::refuse_system_pack;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, etag};
@@ -100,6 +100,10 @@ async fn change_revision(
         warnings.extend(replaced.and_then(|replaced| plan::overwritten_edits(pack, replaced, &edits, &differing)));
     }
     changes::apply(draft.directory(), changes).await?;
+    match &only {
+        Some(changed) => host_policies::check_edit(ctx, pack, draft.directory(), changed).await?,
+        None => host_policies::check_replacement(ctx, pack, draft.directory()).await?,
+    }
     refuse_new(&known, problems(ctx, pack, draft.directory(), only.as_ref()).await)?;
     authors::record(ctx, pack, draft.directory(), changes).await?;
     draft.register(registration(pack, only.as_ref()), options, only);
@@ -128,12 +132,6 @@ async fn change_in_place(
     changes::write(ctx, pack, changes, Batch::new()).await?;
     let (request, files) = (registration(pack, only.as_ref()), FileChanges { only, ..FileChanges::default() });
     Ok(register::register_changes(ctx.services(), &request, options, &files).await?)
-}
-
-/// Adds the paths by which the request names the files: a directory of metadata may be a link.
-fn with_named(mut real_paths: BTreeSet<String>, changes: &[FileChange]) -> BTreeSet<String> {
-    real_paths.extend(changes.iter().map(|change| change.path.clone()));
-    real_paths
 }
 
 fn parse(files: Object) -> Result<Vec<FileChange>> {

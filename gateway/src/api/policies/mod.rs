@@ -1,5 +1,6 @@
 //! Policies.
 
+pub(crate) mod on_hosts;
 mod permits;
 mod types;
 
@@ -12,6 +13,7 @@ use api::policies::{
 };
 use auth::{Permission, Target};
 use content::checks;
+use content::lint::host_policies::Surroundings;
 use domain::executions::wait::window;
 use domain::rendering::authorship::SavedContent;
 use http::StatusCode;
@@ -72,6 +74,7 @@ impl Handler for CreatePolicy {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Policy>> {
         let policy = parse(&ctx, &Self::body(&ctx)?, "default")?;
         ctx.require(Permission::PolicyCreate, Target::in_pack("policy", &policy.pack, &policy.name))?;
+        on_hosts::require_right(&ctx, &policy)?;
         require_action(&ctx, &policy.resource_ref)?;
         super::teams::check_limits(&ctx, &policy.pack, |limits| limits.check_policy(&policy)).await?;
         window::require_support(ctx.services(), &policy).await?;
@@ -89,6 +92,8 @@ impl Handler for UpdatePolicy {
         let old = ctx.check_preconditions(ctx.by_ref::<Policy>().await?)?;
         refuse_system_pack(&old.pack)?;
         let doc = Policy { id: old.id, ..parse(&ctx, &Self::body(&ctx)?, &old.pack)? };
+        on_hosts::require_right(&ctx, &old)?;
+        on_hosts::require_right(&ctx, &doc)?;
         // The route's permission covers the stored policy. Its new name needs the permission as well, and a policy for
         // another action counts as a new one.
         ctx.require(Permission::PolicyModify, Target::in_pack("policy", &doc.pack, &doc.name))?;
@@ -112,9 +117,13 @@ impl Handler for UpdatePolicy {
     }
 }
 
-/// Adds the findings of validation, and tells an administrator which alerts a freeze would hold.
+/// Adds the findings of validation. Tells an administrator who can get around a policy on hosts, and which alerts a freeze
+/// would hold.
 async fn with_warnings<T>(response: Response<T>, ctx: &RequestContext, policy: &Policy) -> Result<Response<T>> {
     let mut lines = findings(ctx, FileKind::Policy, &policy.pack).await;
+    if policy.host_target().is_some() {
+        lines.splice(..0, Box::pin(Surroundings::read(ctx.services())).await?.warnings(policy));
+    }
     if ctx.identity.is_admin() {
         let rules = domain::executions::wait::freeze::held_alerts(ctx.services(), policy).await?;
         lines.extend(rules.iter().map(|rule| {
@@ -132,6 +141,7 @@ impl Handler for DeletePolicy {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
         let policy = ctx.check_preconditions(ctx.by_ref::<Policy>().await?)?;
         refuse_system_pack(&policy.pack)?;
+        on_hosts::require_right(&ctx, &policy)?;
         ctx.remove(&policy).await?;
         Ok(Response::no_content())
     }

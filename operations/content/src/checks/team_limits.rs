@@ -73,6 +73,12 @@ impl<'a> TeamLimits<'a> {
 
     /// Fails unless the action is the team's own: a policy affects everybody's executions.
     pub fn check_policy(&self, policy: &Policy) -> Result<()> {
+        if policy.host_target().is_some() {
+            return self.refuse(&format!(
+                "have a policy on \"{}\" in its packs. An administrator can create it in a pack that has no team",
+                policy.resource_ref
+            ));
+        }
         self.check_own("put a policy on", &policy.resource_ref)
     }
 

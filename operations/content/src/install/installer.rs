@@ -22,6 +22,7 @@ use super::python::virtualenv::{self, BuildRequest, Requester};
 use super::source::{Source, SourceLocation};
 use super::{InstallContext, InstallRequest, SYSTEM_PACKS, removal};
 use crate::error::{InstallError, Result};
+use crate::registration::host_policies;
 use crate::registration::register::RegisterRequest;
 use crate::revisions::activation;
 
@@ -370,29 +371,26 @@ pub fn python_2_warning(pack: &str, versions: &[String]) -> Option<String> {
 
 /// Fetches and distributes packs without registering them. Returns an object with `Success.` or an error for each pack.
 /// A pack that fails stays as it was. The future must be polled to its end, like that of [`install`].
-pub async fn download(
-    context: &InstallContext,
-    packs: &[String],
-    force: bool,
-    timeout: Duration,
-    stop: &CancellationToken,
-) -> Result<Value> {
+pub async fn download(context: &InstallContext, request: &InstallRequest, stop: &CancellationToken) -> Result<Value> {
     let mut indexes = None;
-    let request = InstallRequest { force, timeout, ..InstallRequest::default() };
+    let packs = &request.packs;
     let mut status = model::Object::new();
     let mut failures = Vec::new();
     for text in packs {
         let source = Source::parse(text);
         let ready = async {
-            let staged = [Box::pin(stage(context, &mut indexes, text, &request, &mut AuditedPack::default())).await?];
+            let staged = [Box::pin(stage(context, &mut indexes, text, request, &mut AuditedPack::default())).await?];
+            if request.is_restricted {
+                Box::pin(host_policies::require_as_stored(&context.services, staged[0].to_pack_dir())).await?;
+            }
             let warnings = plan::of_files(&context.services, &staged[0]).await?.warnings;
             warnings.into_iter().for_each(|warning| context.progress.report(warning));
-            build(context, &staged, timeout, false).await?;
+            build(context, &staged, request.timeout, false).await?;
             Ok::<_, InstallError>(staged)
         };
         let done = match Box::pin(stop.run_until_cancelled(ready)).await.ok_or(InstallError::Stopped)? {
             Ok(mut staged) => {
-                let change = to_change(context, &mut staged, &request);
+                let change = to_change(context, &mut staged, request);
                 let done = Box::pin(carry_out(context, change, take_turn(stop).await?, &*context.services, stop)).await;
                 done.map(|_| staged[0].pack.reference.clone())
             }

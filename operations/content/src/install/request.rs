@@ -31,6 +31,8 @@ pub struct InstallRequest {
     pub user: Option<String>,
     /// For a maintainer: the only packs that may be installed, also as dependencies.
     pub only_packs: Option<Vec<String>>,
+    /// The requester isn't an administrator, so the packs must leave the policies that protect hosts as they are.
+    pub is_restricted: bool,
 }
 
 impl InstallRequest {
@@ -80,6 +82,7 @@ impl Default for InstallRequest {
             reset_python: false,
             user: None,
             only_packs: None,
+            is_restricted: false,
         }
     }
 }

@@ -18,6 +18,7 @@ mod editions;
 mod fields;
 mod files;
 mod findings;
+pub mod host_policies;
 mod host_use;
 mod http_bodies;
 mod installed;
@@ -180,7 +181,7 @@ impl Run {
             ChoiceSource::Key(_) => None,
         });
         let all = in_metadata.chain(calls.map(|call| call.action.as_str())).chain(listings);
-        all.filter(|reference| !reference.is_empty()).collect()
+        all.filter(|reference| !reference.is_empty() && !policies::names_hosts(reference)).collect()
     }
 
     /// Returns the packs that files refer to and that aren't loaded. `core` is always needed, for suggestions.

@@ -6,9 +6,10 @@ use api::file_schemas::FileKind;
 use domain::executions::retries_abandoned;
 use domain::executions::wait::permits::host_locks;
 use domain::services::catalog::host_parameters::host_parameters;
+use model::host::selector::Selector;
 use model::schema::validate_parameters;
 use model::time::window::Window;
-use model::{WorkflowLanguage, suggest};
+use model::{Policy, WorkflowLanguage, suggest};
 use serde_json::{Value, json};
 
 use super::calls::Signature;
@@ -29,10 +30,17 @@ pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {
     }
     check_restrictions(&policy.content["parameters"], &policy.place.at("parameters"), findings);
     let Some(reference) = policy.content["resource_ref"].as_str() else { return };
+    if names_hosts(reference) {
+        return check_host_target(policy, reference, known, findings);
+    }
     if let Some(prefix) = reference.strip_suffix('*') {
         return check_pattern(policy, prefix, known, findings);
     }
     let Some(action) = known.resolve_action(reference, &policy.place.at("resource_ref"), findings) else { return };
+    if policy.text("/policy_type") == Policy::APPROVAL && policy.content["parameters"].get(Policy::EXEMPT).is_some() {
+        let message = "\"exempt\" has no effect, because this policy is on an action, not on a group or host.";
+        findings.warning(Code::IgnoredValue, policy.place.at("parameters.exempt"), message);
+    }
     let signature = Signature { action: reference, parameters: known.parameters(action) };
     if policy.text("/policy_type") == host_locks::POLICY && host_parameters(action, &signature.parameters).is_empty() {
         let message = format!(
@@ -54,10 +62,42 @@ pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {
     }
 }
 
+/// Returns `true` if a `resource_ref` is meant as a group or host, even if it isn't a valid one.
+pub fn names_hosts(reference: &str) -> bool {
+    ["group:", "host:"].iter().any(|kind| reference.starts_with(kind))
+}
+
+/// Reports a policy on hosts that protects none, whichever are registered.
+fn check_host_target(policy: &Metadata, target: &str, known: &Known, findings: &mut Findings) {
+    let problem = if ![Policy::APPROVAL, Policy::WINDOW].contains(&policy.text("/policy_type")) {
+        "Only action.approval and action.window apply to hosts."
+    } else if Selector::parse(target).is_none() {
+        "It must name exactly one group or host, such as group:prod."
+    } else {
+        return check_exempt_actions(policy, known, findings);
+    };
+    let message = format!("This policy protects nothing. {problem}");
+    findings.warning(Code::IgnoredValue, policy.place.at("resource_ref"), message);
+}
+
+/// Reports exempt actions that the packs at hand lack. A node reports all unknown ones when it saves the policy.
+fn check_exempt_actions(policy: &Metadata, known: &Known, findings: &mut Findings) {
+    for entry in model::texts(policy.content["parameters"].get(Policy::EXEMPT)) {
+        if !known.is_installation
+            && let Some((pack, name)) = entry.split_once('.')
+            && let Some(pack) = known.packs.get(pack)
+            && !pack.actions.keys().any(|action| model::NamePattern::from(name).matches(action))
+        {
+            let message = format!("No action matches \"{entry}\".{}", suggest::hint(name, pack.actions.keys()));
+            findings.warning(Code::UnknownAction, policy.place.at("parameters.exempt").word(&entry), message);
+        }
+    }
+}
+
 /// Reports a pattern that has no effect.
 fn check_pattern(policy: &Metadata, prefix: &str, known: &Known, findings: &mut Findings) {
     let place = policy.place.at("resource_ref");
-    if policy.text("/policy_type") != model::Policy::WINDOW {
+    if policy.text("/policy_type") != Policy::WINDOW {
         findings.error(Code::UnknownAction, place, "Only a window can cover a pattern of actions.");
     } else if let Some((pack, start)) = prefix.split_once('.')
         && known

@@ -4,6 +4,7 @@ pub mod action_shares;
 pub mod bootstrap;
 pub(crate) mod config_sync;
 pub mod former_actions;
+pub mod host_policies;
 pub mod overrides;
 pub(crate) mod pack_registration;
 pub(crate) mod pack_resource;

@@ -314,6 +314,16 @@ impl<'a> PackRegistration<'a> {
         Ok(vec![resource])
     }
 
+    /// Returns the valid policies among the files that were read, with their paths.
+    pub fn policies(&self) -> Vec<(&str, Box<model::Policy>)> {
+        let files = self.files.resources.get(&Kind::Policy).into_iter().flatten();
+        let defined = files.filter_map(|file| match self.define(Kind::Policy, file).ok()?.pop()? {
+            PackResource::Policy(policy) => Some((file.path.as_str(), policy)),
+            _ => None,
+        });
+        defined.collect()
+    }
+
     async fn file(&self, kind: Kind, file: &Metadata, dry: bool) -> Result<()> {
         if kind == Kind::Config {
             return self.config(file, file.fields()?).await;

@@ -265,6 +265,23 @@ async fn apply(
     Ok(())
 }
 
+/// Returns the names of the packs that a registration reads: the given ones, or else all.
+pub async fn pack_names(services: &Services, given: Option<&[String]>) -> Result<Vec<String>> {
+    if let Some(names) = given {
+        return Ok(names.to_vec());
+    }
+    let dirs = services.settings.pack_dirs.clone();
+    let on_disk = blocking(move || Ok(pack_dir::all(&dirs))).await?;
+    let installed = services.store.find_all::<PackDeployment>(&Query::all()).await?;
+    let shipped = services.settings.shipped_packs.as_ref();
+    let is_sample = |pack: &PackDir| {
+        OPTIONAL_PACKS.contains(&pack.name.as_str()) && shipped.is_some_and(|dir| pack.path.starts_with(dir))
+    };
+    let names = on_disk.into_iter().filter(|pack| !is_sample(pack)).map(|pack| pack.name);
+    let names: BTreeSet<String> = names.chain(installed.into_iter().map(|deployment| deployment.doc.pack)).collect();
+    Ok(names.into_iter().collect())
+}
+
 /// Finds the named packs, or all. Each comes with the directory of its desired revision, which may not be active on
 /// this node, and with the path that it has once it is active.
 async fn located(
@@ -272,25 +289,9 @@ async fn located(
     names: Option<&[String]>,
     files: &FileChanges,
 ) -> Result<Vec<(PackDir, PathBuf)>> {
-    let names = match names {
-        Some(names) => names.to_vec(),
-        None => {
-            let dirs = services.settings.pack_dirs.clone();
-            let on_disk = blocking(move || Ok(pack_dir::all(&dirs))).await?;
-            let installed = services.store.find_all::<PackDeployment>(&Query::all()).await?;
-            let shipped = services.settings.shipped_packs.as_ref();
-            let is_sample = |pack: &PackDir| {
-                OPTIONAL_PACKS.contains(&pack.name.as_str()) && shipped.is_some_and(|dir| pack.path.starts_with(dir))
-            };
-            let names = on_disk.into_iter().filter(|pack| !is_sample(pack)).map(|pack| pack.name);
-            let names: BTreeSet<String> =
-                names.chain(installed.into_iter().map(|deployment| deployment.doc.pack)).collect();
-            names.into_iter().collect()
-        }
-    };
     let root = packs_root(&services.settings);
     let mut found = Vec::new();
-    for name in names {
+    for name in pack_names(services, names).await? {
         // The error names the directory that belongs to the users.
         let path = match files.staged.get(&name) {
             Some(staged) => staged.clone(),

@@ -15,6 +15,7 @@ use super::pack_resource::{PackResource, ResourceKey};
 use super::request::RegisterOptions;
 use super::{action_shares, former_actions, renamed_routes, resource_origins, switches};
 use crate::kind::Kind;
+use crate::lint::host_policies::Surroundings;
 use crate::pack_dir::SYSTEM_PACKS;
 
 #[derive(Debug, Default)]
@@ -64,7 +65,31 @@ pub async fn plan_all(runs: &[PackRegistration<'_>], options: &RegisterOptions) 
         plan.renamed_routes = renamed_routes::find(&plan.dropped, &plan.added);
         plan.warn_of_lost_state(run).await?;
     }
+    // Only a manifest brings its own teams. Its plan has these warnings for the hosts and roles after its run.
+    if options.teams.is_none() {
+        Box::pin(warn_of_host_policies(runs, &mut plans)).await?;
+    }
     Ok(plans)
+}
+
+async fn warn_of_host_policies(runs: &[PackRegistration<'_>], plans: &mut [RegistrationPlan]) -> Result<()> {
+    let mut saved = Vec::new();
+    for (position, (plan, run)) in plans.iter().zip(runs).enumerate() {
+        for new in plan.defined.values().filter(|new| plan.registers(run, new)) {
+            if let PackResource::Policy(policy) = new
+                && policy.host_target().is_some()
+            {
+                saved.push((position, policy.clone()));
+            }
+        }
+    }
+    let Some(run) = runs.first().filter(|_| !saved.is_empty()) else { return Ok(()) };
+    let mut surroundings = Surroundings::read(run.services).await?;
+    plans.iter().for_each(|plan| surroundings.foresee_actions(&plan.changes));
+    for (position, policy) in saved {
+        plans[position].warnings.extend(surroundings.warnings(&policy));
+    }
+    Ok(())
 }
 
 impl RegistrationPlan {

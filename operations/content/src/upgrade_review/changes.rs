@@ -35,11 +35,16 @@ pub enum Change {
     UncountedFiring,
     HeldAlert,
     PackageSources,
+    HostPolicy,
 }
 
 impl Change {
     pub fn describe(self, affected: Vec<String>) -> BehaviorChange {
         let (description, advice) = match self {
+            Self::HostPolicy => (
+                "an approval or window on a group or host takes effect, although releases before 0.6.0 ignored it",
+                "Runs on these hosts now wait. Check who created each policy, and delete those that you don't want.",
+            ),
             Self::PackageSources => (
                 "nothing is installed for a script whose inline metadata has its own sources, such as tool.uv.sources",
                 "Replace the setting with \"NAME @ URL\" or the nodes' index, and check what 0.5.0 has installed.",

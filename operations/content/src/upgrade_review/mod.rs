@@ -55,6 +55,9 @@ pub fn review(services: &Services) -> BoxFuture<'_, Result<UpgradeReview>> {
             }
         }
         for policy in services.store.find_all::<Policy>(&Query::all()).await? {
+            if let Some(target) = policy.host_target().filter(|_| policy.enabled) {
+                review.add("policy", &format!("{} ({target})", policy.reference), [Change::HostPolicy]);
+            }
             for rule in freeze::held_alerts(services, &policy).await? {
                 review.add("rule", &format!("{rule} (window {})", policy.reference), [Change::HeldAlert]);
             }

@@ -274,10 +274,11 @@ async fn a_failed_download_leaves_the_content_that_is_wanted() {
     let bad = bench.draft("bad", &[("requirements.txt", "skies\n")]).display().to_string();
     let good = bench.draft("two", MORE).display().to_string();
     let limit = Duration::from_secs(60);
-    let error = download(&bench.context, &[bad], false, limit, &go_on).await.unwrap_err().to_string();
+    let of = |source| InstallRequest { packs: vec![source], timeout: limit, ..InstallRequest::default() };
+    let error = download(&bench.context, &of(bad), &go_on).await.unwrap_err().to_string();
     assert!(error.contains("require Python 3"), "{error}");
     assert_eq!(bench.everything().await, before);
-    let done = download(&bench.context, &[good], false, limit, &go_on).await.unwrap();
+    let done = download(&bench.context, &of(good), &go_on).await.unwrap();
     assert_eq!(done, json!({"p": "Success."}));
     let now = bench.everything().await;
     assert!(now["manifest"].as_str().unwrap().contains("2.0.0"));

@@ -4,6 +4,7 @@
 pub mod directory;
 pub mod last_tests;
 pub mod lists;
+pub mod protection_gaps;
 pub mod ssh_keys;
 pub mod trust;
 

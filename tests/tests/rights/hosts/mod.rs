@@ -11,6 +11,7 @@ mod openssh_10;
 mod origins;
 mod outcomes;
 mod pack_files;
+mod protection_rights;
 mod protection;
 mod rerun_edits;
 mod reruns;

@@ -10,6 +10,7 @@ mod ledger;
 mod missing_values;
 mod overrides;
 mod packs;
+mod protection;
 mod teams;
 
 use std::collections::BTreeMap;
@@ -28,6 +29,7 @@ use self::missing_values::Outlook;
 use super::settings::is_access_control;
 use crate::install::planning::staging::StagedPack;
 use crate::install::{InstallContext, InstallRequest};
+use crate::registration::host_policies;
 
 /// Maximum number of a change's details, of lines of drift, and of warnings.
 const MAX_LINES: usize = 200;
@@ -50,6 +52,7 @@ pub async fn prepare(context: &InstallContext, input: &ApplyInput, run: &ApplyRu
         None => None,
     };
     request.only_packs = team.as_ref().map(|team| team.packs.clone());
+    request.is_restricted = team.is_some();
     let teams = teams::plan(services, manifest, &mut ledger).await?;
     let teams = if services.rbac.is_on() { Arc::new(teams) } else { Arc::default() };
     request.options.teams = Some(teams.clone());
@@ -59,6 +62,9 @@ pub async fn prepare(context: &InstallContext, input: &ApplyInput, run: &ApplyRu
     }
 
     let mut inventory = Inventory::plan(services, staged, &mut ledger).await?;
+    if request.is_restricted {
+        host_policies::require_none(services, &Vec::from_iter(inventory.removed.iter().cloned())).await?;
+    }
     configs::plan(services, manifest, &inventory, &teams, &mut ledger).await?;
     let overrides = overrides::plan(services, manifest, &inventory, &mut ledger).await?;
     keys::plan(services, manifest, &mut ledger).await?;
@@ -71,8 +77,9 @@ pub async fn prepare(context: &InstallContext, input: &ApplyInput, run: &ApplyRu
     let affected = packs::affected(services, manifest, &overrides, &request).await?;
     let missing =
         Box::pin(Outlook::new(services, &inventory, &ledger.writes, team.as_ref()).warnings(&affected)).await?;
+    let unprotected = Box::pin(protection::plan(services, &inventory, &teams, &mut ledger)).await?;
     // These come first, because the list is cut off.
-    ledger.warnings.splice(..0, missing);
+    ledger.warnings.splice(..0, unprotected.into_iter().chain(missing));
 
     let Ledger { resources, writes, mut changes, mut drift, mut warnings, fingerprints, .. } = ledger;
     changes.sort_by(|a, b| (a.kind, &a.name).cmp(&(b.kind, &b.name)));

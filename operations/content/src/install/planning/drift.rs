@@ -4,7 +4,6 @@ use std::collections::HashSet;
 
 use api::packs::{ChangedFile, FileChangeKind};
 use domain::Services;
-use domain::executions::admit::approval_policy;
 use model::{Id, PackDeployment, PackRevision, Policy, Timestamp};
 
 use crate::error::{InstallError, Result, blocking};
@@ -12,7 +11,6 @@ use crate::install::history;
 use crate::kind::Kind;
 use crate::pack_dir::PackDir;
 use crate::registration::pack_registration::{PackRegistration, resource_name};
-use crate::registration::pack_resource::PackResource;
 use crate::revisions::bundle::{self, Entry, Tree};
 use crate::revisions::{activation, differences};
 
@@ -67,8 +65,8 @@ pub(crate) fn can_carry_over(edit: &ChangedFile) -> bool {
 
 /// Copies the files that were added below `actions/` into a new version of the pack, because actions that were created
 /// through the API consist of them. Files and actions that the new version has itself aren't copied, nor are files that
-/// can't be registered. An approval that was added stays as long as its action does, and is all that a rollback keeps. Returns
-/// the bundle with these files, or `None` if there are none.
+/// can't be registered. An approval that was added stays as long as its action does, and a policy that protects hosts always
+/// stays. A rollback keeps only these. Returns the bundle with these files, or `None` if there are none.
 pub(crate) async fn carry_over(
     new: &PackRegistration<'_>,
     published: &[u8],
@@ -113,32 +111,22 @@ pub(crate) async fn carry_over(
     .await
 }
 
-/// Returns the paths of the `added` approvals whose actions stay, unless the new version has a policy in their place.
+/// Returns the paths of the `added` approvals whose actions stay, and of the policies that protect hosts, unless the new
+/// version has a policy in their place.
 fn needed_approvals<'a>(
     added: &'a PackRegistration<'_>,
     new: &PackRegistration<'_>,
     actions: &HashSet<Option<&str>>,
 ) -> HashSet<&'a str> {
-    let published = policies(new);
+    let published = new.policies();
     let is_needed = |policy: &Policy| {
-        policy.policy_type == approval_policy::POLICY
-            && policy
-                .resource_ref
-                .split_once('.')
-                .is_some_and(|(pack, name)| pack != new.name() || actions.contains(&Some(name)))
-            && !published.iter().any(|(_, own)| {
-                own.name == policy.name
-                    || (own.policy_type == approval_policy::POLICY && own.resource_ref == policy.resource_ref)
-            })
+        let action = policy.resource_ref.split_once('.').filter(|_| policy.is_approval());
+        let has_action = action.is_some_and(|(pack, name)| pack != new.name() || actions.contains(&Some(name)));
+        let is_replaced = published.iter().any(|(_, own)| {
+            own.name == policy.name
+                || (own.is_approval() && policy.is_approval() && own.resource_ref == policy.resource_ref)
+        });
+        (has_action || policy.host_target().is_some()) && !is_replaced
     };
-    policies(added).into_iter().filter(|(_, policy)| is_needed(policy)).map(|(path, _)| path).collect()
-}
-
-fn policies<'a>(pack: &'a PackRegistration<'_>) -> Vec<(&'a str, Box<Policy>)> {
-    let files = pack.files.resources.get(&Kind::Policy).into_iter().flatten();
-    let defined = files.filter_map(|file| match pack.define(Kind::Policy, file).ok()?.pop()? {
-        PackResource::Policy(policy) => Some((file.path.as_str(), policy)),
-        _ => None,
-    });
-    defined.collect()
+    added.policies().into_iter().filter(|(_, policy)| is_needed(policy)).map(|(path, _)| path).collect()
 }

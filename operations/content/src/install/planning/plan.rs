@@ -13,6 +13,7 @@ use crate::error::{Result, blocking};
 use crate::install::InstallRequest;
 use crate::install::python::virtualenv;
 use crate::install::source::Source;
+use crate::registration::host_policies;
 use crate::registration::pack_registration::PackRegistration;
 use crate::registration::register::reject_problems;
 use crate::registration::registration_plan::plan_all;
@@ -26,6 +27,9 @@ const MAX_NAMED_FILES: usize = 20;
 pub(crate) async fn fill(services: &Services, staged: &mut [StagedPack], request: &InstallRequest) -> Result<()> {
     let mut runs = Vec::new();
     for one in staged.iter_mut() {
+        if request.is_restricted {
+            Box::pin(host_policies::require_as_stored(services, one.to_pack_dir())).await?;
+        }
         one.plan = of_files(services, one).await?;
         let (pack, settings) = (&one.pack.reference, &one.origin.python_settings);
         let unmatched = virtualenv::unmatched_exclusions(pack, one.directory.path(), settings).await?;
