@@ -5,9 +5,10 @@ import { checkAccessibility, launch, picture, signIn, visit } from "./browser.ts
 import { setUpHosts } from "./hostsJourney.ts";
 import { createData, PASSWORD, removeData, startNode } from "./node.ts";
 import { servePages } from "./pages.ts";
+import { protectHosts } from "./protectionJourney.ts";
 import { Fleet } from "./sshd.ts";
 
-it("generates a key, runs a script on a group, and recovers from a changed host key", async () => {
+it("generates a key, runs a script on a group, recovers from a changed host key, and protects the group", async () => {
   const fleet = new Fleet();
   onTestFinished(() => fleet.remove());
   const data = createData();
@@ -40,5 +41,7 @@ it("generates a key, runs a script on a group, and recovers from a changed host 
   await lock.getByRole("button", { name: "Release the lock" }).click();
   await page.getByRole("button", { name: "Release", exact: true }).click();
   await lock.waitFor({ state: "detached" });
+
+  await protectHosts(page);
   expect(faults).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
-import { type ReactNode, useState } from "react";
+import { lazy, type ReactNode, Suspense, useState } from "react";
 import type { Action } from "../api/actions.ts";
 import { isForbidden } from "../api/every.ts";
 import { listExecutions } from "../api/executions.ts";
@@ -34,6 +34,8 @@ import { UsedBy } from "./UsedBy.tsx";
 import { useRun } from "./useRun.ts";
 import { useRunFields } from "./useRunFields.ts";
 import "./actions.css";
+
+const RunWaits = lazy(() => import("./RunWaits.tsx"));
 
 const route = getRouteApi("/actions/$ref");
 
@@ -180,6 +182,11 @@ function Run({ action, from, initial, isRunbook }: RunProps): ReactNode {
               <summary>Immutable parameters</summary>
               <code>{fixed.join(" ")}</code>
             </details>
+          )}
+          {action.hostParameters.length > 0 && (
+            <Suspense>
+              <RunWaits action={action.ref} options={{ parameters, pool, delay: parseSpan(delay) ?? 0 }} />
+            </Suspense>
           )}
         </>
       )}

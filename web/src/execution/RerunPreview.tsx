@@ -37,6 +37,9 @@ export function RerunPreview({ id, rerun }: { id: string; rerun: Rerun }): React
         </ul>
         {data.later.length > 0 && <p>May follow: {data.later.map(taskTitle).join(", ")}</p>}
         {data.needs_approval && <p>The re-run needs a new approval.</p>}
+        {data.waits?.map(wait => (
+          <p key={wait}>{wait}</p>
+        ))}
       </section>
       <RerunWarning text={warnings.join(" ")} />
     </>

@@ -15,6 +15,7 @@ import { FailedTestNotice, LastTest } from "./LastTest.tsx";
 import { LockNotice } from "./Lock.tsx";
 import { LoginChecks } from "./LoginChecks.tsx";
 import { MaintenanceDialog, MaintenanceNotice } from "./Maintenance.tsx";
+import { HostProtection } from "./Protection.tsx";
 import { hostQuery, useHostChange } from "./queries.ts";
 import { RejectedKey } from "./RejectedKey.tsx";
 
@@ -100,6 +101,7 @@ function Details({ host }: { host: HostDetails }): ReactNode {
           <Facts host={host} />
         )}
       </section>
+      <HostProtection host={host} />
       <Access access={host.access} />
       {canListRuns && (
         <>

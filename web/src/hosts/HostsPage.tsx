@@ -13,6 +13,7 @@ import { loginOf, troublesOf } from "./describe.ts";
 import { Header } from "./Header.tsx";
 import { HostForm } from "./HostForm.tsx";
 import { LastTest } from "./LastTest.tsx";
+import { ProtectedGroups } from "./Protection.tsx";
 import { hostsQuery } from "./queries.ts";
 
 const route = getRouteApi("/hosts");
@@ -28,6 +29,7 @@ export function HostsPage(): ReactNode {
   // A host that is added between two pages shifts another onto both.
   const found = [...new Map(data?.pages.flatMap(page => page.entries).map(host => [host.id, host])).values()];
   const unread = (data?.pages.at(-1)?.total ?? 0) - found.length;
+  const hasProtection = found.some(host => host.protection);
   const table = useRef<HTMLTableElement>(null);
   useRowKeys(table);
   return (
@@ -78,6 +80,7 @@ export function HostsPage(): ReactNode {
           )}
         </Notice>
       )}
+      {isAdmin && (found.length > 0 || search) && <ProtectedGroups />}
       {found.length > 0 && (
         <table className="rows" aria-label="Hosts" aria-busy={isPlaceholderData} ref={table}>
           <thead>
@@ -88,11 +91,12 @@ export function HostsPage(): ReactNode {
               <th>SSH key</th>
               <th>State</th>
               <th>Last test</th>
+              {hasProtection && <th>Protection</th>}
             </tr>
           </thead>
           <tbody>
             {found.map(host => (
-              <Row key={host.id} host={host} />
+              <Row key={host.id} host={host} hasProtection={hasProtection} />
             ))}
           </tbody>
         </table>
@@ -108,7 +112,7 @@ export function HostsPage(): ReactNode {
   );
 }
 
-function Row({ host }: { host: ListedHost }): ReactNode {
+function Row({ host, hasProtection }: { host: ListedHost; hasProtection: boolean }): ReactNode {
   const troubles = troublesOf(host);
   return (
     <tr>
@@ -131,6 +135,15 @@ function Row({ host }: { host: ListedHost }): ReactNode {
       <td data-label="Last test">
         <LastTest test={host.last_test} />
       </td>
+      {hasProtection && (
+        <td data-label="Protection">
+          {host.protection?.map(({ policy, kind, through, description }) => (
+            <div key={policy} title={description}>
+              {kind === "approval" ? "Approval" : "Window"} ({through})
+            </div>
+          ))}
+        </td>
+      )}
     </tr>
   );
 }

@@ -66,7 +66,7 @@ export function PoliciesPage(): ReactNode {
           <thead>
             <tr>
               <th>Policy</th>
-              <th>Action</th>
+              <th>Applies to</th>
               <th>Effect</th>
             </tr>
           </thead>
@@ -78,7 +78,7 @@ export function PoliciesPage(): ReactNode {
                     {policy.ref}
                   </Link>
                 </td>
-                <td data-label="Action">
+                <td data-label="Applies to">
                   <PolicyTarget target={policy.resource_ref} />
                 </td>
                 <td data-label="Effect">

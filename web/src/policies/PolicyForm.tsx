@@ -23,6 +23,7 @@ import { CopyButton } from "../ui/CopyButton.tsx";
 import { curlCommand } from "../ui/commands.ts";
 import { textOfValues } from "../ui/diff.ts";
 import { covers } from "./covers.ts";
+import { namesHosts } from "./hostTargets.ts";
 
 /** Fields that all policies have, beside the parameters of their types. */
 const COMMON: Schemas = {
@@ -37,7 +38,8 @@ const IDENTITY: Schemas = {
     type: "string",
     required: true,
     position: 0,
-    description: "The action that the policy applies to, such as core.local.",
+    description:
+      "An action, such as core.local. An approval or window can also apply to group:NAME or host:NAME.",
   },
   name: {
     type: "string",
@@ -47,34 +49,53 @@ const IDENTITY: Schemas = {
   },
 };
 
+const HOST_IDENTITY: Schemas = {
+  action_ref: { ...IDENTITY.action_ref, description: "A group or a host, such as group:prod or host:db1." },
+  name: { ...IDENTITY.name, description: "The name of the policy, such as production." },
+};
+
+/** The fields that an approval on hosts shows at first, in their order. */
+const MAIN_FOR_HOSTS = ["action_ref", "name", "users", "roles", "allow_requester", "exempt"];
+
 interface Props {
   type: PolicyType;
   /** Absent for a new policy. */
   stored?: StoredPolicy;
   /** The action for which a new policy is meant. */
   action?: string | undefined;
+  /** A new policy must protect a group or a host. */
+  isForHosts?: boolean;
   onSaved: (policy: Policy) => void;
+  onCancel?: () => void;
 }
 
 /** The form for a policy of one type. */
-export function PolicyForm({ type, stored, action, onSaved }: Props): ReactNode {
+export function PolicyForm({ type, stored, action, isForHosts, onSaved, onCancel }: Props): ReactNode {
   const client = useQueryClient();
   const old = stored?.policy;
   const canListActions = useCan("action_list");
   const fields = useMemo(() => {
-    const own = { ...(stored ? {} : IDENTITY), ...type.parameters };
-    return fieldsOf({ ...own, ...COMMON }, Object.keys(own)).map(withLabel);
-  }, [type, stored]);
+    const own = { ...(stored ? {} : isForHosts ? HOST_IDENTITY : IDENTITY), ...type.parameters };
+    const isBrief = isForHosts && type.ref === "action.approval";
+    const main = isBrief ? MAIN_FOR_HOSTS : Object.keys(own);
+    const all = fieldsOf({ ...own, ...COMMON }, main).map(withLabel);
+    return isBrief ? all.sort((a, b) => main.indexOf(a.name) - main.indexOf(b.name)) : all;
+  }, [type, stored, isForHosts]);
   // A double click makes it once.
   const [key, setKey] = useState(randomName);
   const saving = useMutation({
     mutationFn: async ({ values, version }: { values: Record<string, unknown>; version: string | null }) => {
       const input = inputOf(type, old, values);
+      const isOnHosts = namesHosts(input.resource_ref);
+      if (isForHosts && !isOnHosts) {
+        throw new ApiError(400, "Write group:NAME or host:NAME.", null, null, "action_ref");
+      }
       const destination = await destinationOf(
         placeOf("policies", { pack: input.pack ?? "default", name: input.name }, old),
       );
       // The server takes policies for actions that don't exist yet; here it is a slip.
-      const actions = canListActions && !old ? await client.ensureQueryData(actionsQuery) : null;
+      const actions =
+        canListActions && !old && !isOnHosts ? await client.ensureQueryData(actionsQuery) : null;
       if (actions && !actions.some(action => covers(input, action.ref))) {
         throw new ApiError(400, "Action not found.", null, null, "action_ref");
       }
@@ -108,15 +129,22 @@ export function PolicyForm({ type, stored, action, onSaved }: Props): ReactNode 
         isPending={saving.isPending}
         error={isOvertaken(saving.error) ? null : saving.error}
         onSubmit={values => saving.mutate({ values, version: stored?.version ?? null })}
-        more={values =>
-          (old !== undefined || ("action_ref" in values && "name" in values)) && (
-            <CopyButton
-              text={() => commandFor(old, inputOf(type, old, values))}
-              name="Copy as command"
-              word="Command"
-            />
-          )
-        }
+        more={values => (
+          <>
+            {onCancel && (
+              <button type="button" className="button" onClick={onCancel}>
+                Cancel
+              </button>
+            )}
+            {(old !== undefined || ("action_ref" in values && "name" in values)) && (
+              <CopyButton
+                text={() => commandFor(old, inputOf(type, old, values))}
+                name="Copy as command"
+                word="Command"
+              />
+            )}
+          </>
+        )}
       />
       {old && isOvertaken(saving.error) && (
         <Conflict
@@ -159,7 +187,7 @@ function inputOf(type: PolicyType, old: Policy | undefined, values: Record<strin
   const action = old?.resource_ref ?? String(action_ref);
   return {
     name: old?.name ?? String(name),
-    pack: old?.pack ?? action.split(".", 1)[0] ?? "default",
+    pack: old?.pack ?? (namesHosts(action) ? undefined : action.split(".", 1)[0]) ?? "default",
     resource_ref: action,
     policy_type: type.ref,
     enabled: enabled === true,

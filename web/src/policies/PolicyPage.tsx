@@ -10,6 +10,7 @@ import { JsonTree } from "../ui/JsonTree.tsx";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
 import { describePolicy } from "./describe.ts";
+import { namesHosts } from "./hostTargets.ts";
 import { PermitList } from "./PermitList.tsx";
 import { PolicyForm } from "./PolicyForm.tsx";
 import { PolicyTarget } from "./PolicyTarget.tsx";
@@ -76,7 +77,7 @@ function DeleteButton({ policy }: { policy: Policy }): ReactNode {
           deleteFromDatabase={() => deletePolicy(policy.ref)}
           onRemoved={() => navigate({ to: "/policies", search: {} })}
           onClose={() => setOpen(false)}
-        >{`Executions of ${policy.resource_ref} will no longer be subject to this policy.`}</RemoveDialog>
+        >{`Executions ${namesHosts(policy.resource_ref) ? "on" : "of"} ${policy.resource_ref} will no longer be subject to this policy.`}</RemoveDialog>
       )}
     </div>
   );

@@ -33,7 +33,7 @@ export function describePolicy({
       const users = listOf(parameters.users).join(" or ") || "anyone";
       const roles = listOf(parameters.roles).join(" or ");
       const second = parameters.allow_requester === false ? ", except the requester" : "";
-      const exempt = listOf(parameters.exempt_schedules).join(", ");
+      const exempt = [parameters.exempt, parameters.exempt_schedules].flatMap(listOf).join(", ");
       return `Needs approval by ${users}${roles && ` with the role ${roles}`}${second}${exempt && `; exempt: ${exempt}`}`;
     }
     default:
