@@ -36,6 +36,9 @@ WALKTHROUGHS = ["README.md", "docs/getting-started/first-steps.md", "docs/gettin
 RECIPES = sorted(str(page.relative_to(ROOT)) for page in ROOT.glob("docs/recipes/*.md"))
 # These recipes log in to the hosts of `fleet.py`.
 FLEET_RECIPES = ["docs/recipes/approve-a-diff.md", "docs/recipes/renew-a-certificate.md", "docs/recipes/roll-out-to-a-fleet.md"]
+# It turns roles on, so it gets a node of its own.
+PROTECTION_RECIPE = "docs/recipes/protect-production.md"
+FLEET_RECIPES.append(PROTECTION_RECIPE)
 # Its first mail follows the next full minute, so the other recipes run in the meantime.
 CRONTAB_RECIPE = "docs/recipes/replace-a-crontab.md"
 # The files on these pages are added to a copy of the tutorial's pack.
@@ -280,11 +283,18 @@ def run_examples(programs: Path, home: Path, fleet: dict[str, str] | None, mail_
     with running(start_node, home, environment) as node, running(["bash"], home, environment) as shell:
         greeting = read_until(node, r"(?s)(?P<url>http://127\.0\.0\.1:\d+).*\n *(?P<login>[^\n]*st2 login[^\n]*)\n")
         addresses = {"http://127.0.0.1:8080": greeting["url"], "smtp://mail.example.org:587": mail_server.url}
+        if fleet:
+            addresses["ssh $host"] = f"ssh -F {fleet['SQUALL_SSH__CONFIG_FILE']} $host"
         terminal = Terminal(shell, {"/tmp/squall-": f"{home}/", **addresses}, mail_server)
         terminal.check("the node's greeting", Command(1, greeting["login"]), {})
         if not only:
             follow_guides(terminal)
-        follow_recipes(terminal, [page for page in only or RECIPES if fleet or page not in FLEET_RECIPES])
+        recipes = [page for page in only or RECIPES if fleet or page not in FLEET_RECIPES]
+        is_postponed = PROTECTION_RECIPE in recipes and only != [PROTECTION_RECIPE]
+        follow_recipes(terminal, [page for page in recipes if page != PROTECTION_RECIPE or not is_postponed])
+    if is_postponed:
+        (home / "admin").mkdir()
+        run_examples(programs, home / "admin", fleet, mail_server, [PROTECTION_RECIPE])
 
 
 def main() -> None:

@@ -60,7 +60,7 @@ def server(directory: Path, name: str) -> Iterator[int]:
     options = {
         "ListenAddress": f"127.0.0.1:{port}",
         "HostKey": directory / "host_key",
-        "AuthorizedKeysFile": directory / "key.pub",
+        "AuthorizedKeysFile": f"{directory}/key.pub .ssh/authorized_keys",
         "AllowUsers": USER,
         "PidFile": "none",
         "StrictModes": "no",
