@@ -12,6 +12,9 @@
 - gates: [LASTING_HOST_LOCKS]
   feature: "[Locks that outlast their runs](../guides/hosts.md#when-a-host-stays-locked), and turns of tasks inside a locked workflow"
   until: A lock ends with its run, and the tasks of a locked workflow don't wait for each other.
+- gates: [REBOOT_AND_COPY]
+  feature: "[`linux.reboot` and `core.copy`](../guides/reboots-and-copies.md)"
+  until: They are refused.
 - gates: [DURABLE_SCRIPTS]
   feature: "[Scripts that outlive their node](../guides/durable-scripts.md)"
   until: Steps and commands with `durable` end with their node.

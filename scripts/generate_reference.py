@@ -58,7 +58,7 @@ def parameter_list(parameters: dict[str, Metadata]) -> str:
 
 
 def runner_parameters() -> dict[str, dict[str, Metadata]]:
-    declarations = (json.loads(path.read_text()) for path in (ROOT / "runners/src").glob("*/*.json"))
+    declarations = (json.loads(path.read_text()) for path in (ROOT / "runners/src").rglob("*.json"))
     return {runner["name"]: runner["runner_parameters"] for runner in declarations if "runner_parameters" in runner}
 
 

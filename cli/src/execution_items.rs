@@ -5,6 +5,7 @@ use std::io::IsTerminal as _;
 use api::executions::{ExecutionTable, GetExecutionTable, RowState, TableQuery};
 use api_client::IntoRequest;
 use model::execution::remote_work::PLAYBOOK_ACTION;
+use model::runner::{Capabilities, Place};
 use serde_json::{Value, json};
 
 use crate::context::Context;
@@ -83,7 +84,7 @@ fn is_terminal() -> bool {
 
 fn may_have_items(document: &Value) -> bool {
     execution::is_workflow(document)
-        || value::text(document, "action.runner_type").starts_with("remote-shell-")
+        || Capabilities::of_runner(value::text(document, "action.runner_type")).place == Place::Ssh
         || value::text(document, "action.ref") == PLAYBOOK_ACTION
 }
 

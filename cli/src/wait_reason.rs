@@ -1,6 +1,7 @@
 //! Notices about why an execution hasn't started, or doesn't go on.
 
 use api::executions::{GetExecutionWait, WaitReason};
+use model::runner::{Capabilities, Place};
 use serde_json::Value;
 
 use crate::context::Context;
@@ -14,8 +15,8 @@ pub async fn explain(context: &Context, document: &Value) {
     let may_lack_runner = document.get("pool").is_some() && ["requested", "scheduled", "delayed"].contains(&status);
     let may_lack_database = status == "running" && document["liveaction"]["action_is_workflow"] == true;
     let runner = value::text(&document["action"], "runner_type");
-    let may_lack_host =
-        status == "running" && (execution::is_workflow(document) || runner.starts_with("remote-shell-"));
+    let may_lack_host = status == "running"
+        && (execution::is_workflow(document) || Capabilities::of_runner(runner).place == Place::Ssh);
     if !(may_lack_runner
         || may_lack_database
         || may_lack_host

@@ -142,8 +142,17 @@ impl LiveOutput {
 
     /// Declares, before the first output, that other nodes may store the same output. See [`StoredLog`].
     pub(crate) fn share(&self, has_labels: bool) {
+        self.write_to(StoredLog::new(has_labels));
+    }
+
+    /// Declares, before the first output, that it follows whatever other nodes have stored for the attempt.
+    pub(crate) fn continue_stored(&self) {
+        self.write_to(StoredLog::continuing());
+    }
+
+    fn write_to(&self, log: StoredLog) {
         if let Some(waiting) = self.waiting.lock().as_mut() {
-            waiting.0.shared = Some(StoredLog::new(has_labels));
+            waiting.0.shared = Some(log);
         }
     }
 

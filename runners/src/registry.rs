@@ -23,7 +23,7 @@ pub struct Registry {
 /// Declaration of a runner type (JSON, see runners/README.md), and its runner.
 type Entry = (&'static str, Arc<dyn Runner>);
 
-fn entries() -> [Entry; 16] {
+fn entries() -> [Entry; 18] {
     [
         (include_str!("noop/runner_type.json"), Arc::new(noop::Noop)),
         (include_str!("announcement/runner_type.json"), Arc::new(announcement::Announcement)),
@@ -38,6 +38,8 @@ fn entries() -> [Entry; 16] {
         (include_str!("mistral_api/runner_type.json"), Arc::new(mistral_api::MistralApi)),
         (include_str!("remote/remote_shell_cmd.json"), Arc::new(remote::RemoteShell::Cmd)),
         (include_str!("remote/remote_shell_script.json"), Arc::new(remote::RemoteShell::Script)),
+        (include_str!("remote/reboot/runner_type.json"), Arc::new(remote::reboot::Reboot)),
+        (include_str!("remote/copy/runner_type.json"), Arc::new(remote::copy::FileCopy)),
         (include_str!("winrm/winrm_cmd.json"), Arc::new(winrm::Winrm::Cmd)),
         (include_str!("winrm/winrm_ps_cmd.json"), Arc::new(winrm::Winrm::PsCmd)),
         (include_str!("winrm/winrm_ps_script.json"), Arc::new(winrm::Winrm::PsScript)),

@@ -19,6 +19,8 @@ type Chunk = (OutputType, String);
 pub(crate) struct StoredLog {
     /// Set if each line begins with the name of its host. Only the lines of one host keep their order.
     has_labels: bool,
+    /// Set if each node reads the same output.
+    is_repeated: bool,
     /// By whether the stream is stderr, and by label.
     ahead: HashMap<(bool, String), Lead>,
 }
@@ -34,7 +36,12 @@ struct Lead {
 
 impl StoredLog {
     pub fn new(has_labels: bool) -> Self {
-        Self { has_labels, ahead: HashMap::new() }
+        Self { has_labels, is_repeated: true, ahead: HashMap::new() }
+    }
+
+    /// Returns a log for output that is this node's own, of which nothing is left out.
+    pub fn continuing() -> Self {
+        Self { is_repeated: false, ..Self::new(false) }
     }
 
     /// Stores what the log lacks of these chunks. Waits while the store is unavailable.
@@ -55,6 +62,7 @@ impl StoredLog {
             };
             match tried {
                 Ok(stored) if stored.is_empty() => return Err(DomainError::Internal("the log has a gap".to_owned())),
+                Ok(_) if !self.is_repeated => {}
                 Ok(stored) => stored.iter().for_each(|chunk| self.note(chunk.output_type, &chunk.data)),
                 Err(DomainError::Store(error)) if error.is_retryable() => {
                     tokio::time::sleep(backoff.next_delay()).await

@@ -36,6 +36,7 @@ WALKTHROUGHS = ["README.md", "docs/getting-started/first-steps.md", "docs/gettin
 RECIPES = sorted(str(page.relative_to(ROOT)) for page in ROOT.glob("docs/recipes/*.md"))
 # These recipes log in to the hosts of `fleet.py`.
 FLEET_RECIPES = ["docs/recipes/approve-a-diff.md", "docs/recipes/renew-a-certificate.md", "docs/recipes/roll-out-to-a-fleet.md"]
+FLEET_RECIPES.append("docs/recipes/copy-a-backup.md")
 # It turns roles on, so it gets a node of its own.
 PROTECTION_RECIPE = "docs/recipes/protect-production.md"
 FLEET_RECIPES.append(PROTECTION_RECIPE)

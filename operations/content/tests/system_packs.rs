@@ -316,8 +316,9 @@ async fn packs_that_ran_on_stackstorm_register_unchanged() {
         let expected = match kind.as_str() {
             // The recorded pack had one more action, which an earlier test had created.
             "actions" => continue,
-            // StackStorm 3.9 doesn't have `mistral-v2`, `mistral-api`, `approval`, `wait` and `signal`.
-            "runners" => count.as_u64().unwrap() + 5,
+            // StackStorm 3.9 doesn't have `mistral-v2`, `mistral-api`, `approval`, `wait`, `signal`, `remote-reboot` and
+            // `remote-copy`.
+            "runners" => count.as_u64().unwrap() + 7,
             // Nor `action.window`, `action.approval` and `action.concurrency.host`.
             "policy_types" => count.as_u64().unwrap() + 3,
             _ => count.as_u64().unwrap(),
@@ -547,7 +548,7 @@ async fn old_names_of_runner_types() {
     let bench = Bench::bootstrapped().await;
     let types = bench.services.store.find_all::<model::RunnerType>(&Query::all()).await.unwrap();
     let orchestra = types.iter().find(|one| one.name == "orchestra").unwrap();
-    assert_eq!((types.len(), orchestra.uid.as_str()), (20, "runner_type:orchestra"));
+    assert_eq!((types.len(), orchestra.uid.as_str()), (22, "runner_type:orchestra"));
     let names = [
         ("run-local", "local-shell-cmd"),
         ("run-local-script", "local-shell-script"),

@@ -77,7 +77,7 @@ pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask
         handover.after_result(Box::new(cleanup));
     }
     let has_stopped_any = outcomes.iter().any(|(_, outcome)| outcome.end == CommandEnd::Stopped);
-    let mut ending = combine(run, outcomes).await;
+    let mut ending = combine(run, outcomes, options.ssh.allow_partial_failure).await;
     let keeps_status = match stopped {
         // Durable scripts that have ended by themselves keep their status, unless a person has canceled them.
         _ if !handover.is_possible() || has_stopped_any => false,
@@ -95,7 +95,11 @@ async fn is_canceled_by_timeout(run: &Attempt<'_>) -> bool {
     current.ok().flatten().is_some_and(|execution| execution.cancel_mode == CancelMode::Timeout)
 }
 
-async fn combine(run: &Attempt<'_>, mut outcomes: Vec<(String, HostOutcome)>) -> AttemptOutcome {
+pub(super) async fn combine(
+    run: &Attempt<'_>,
+    mut outcomes: Vec<(String, HostOutcome)>,
+    allow_partial_failure: bool,
+) -> AttemptOutcome {
     let unreached = outcomes.iter().filter(|(_, outcome)| matches!(outcome.end, CommandEnd::Unreachable(_)));
     let unreached = Vec::from_iter(unreached.map(|(key, _)| key.as_str()));
     let hints = super::selector_hints::find(run, unreached).await;
@@ -104,5 +108,5 @@ async fn combine(run: &Attempt<'_>, mut outcomes: Vec<(String, HostOutcome)>) ->
             *error = format!("{}.{hint}", error.trim_end_matches('.'));
         }
     }
-    ending(outcomes, run.host.options.ssh.allow_partial_failure, OutputForm::of(run))
+    ending(outcomes, allow_partial_failure, OutputForm::of(run))
 }

@@ -4,8 +4,13 @@
 //! of [`host_task`]: [`upload`] fills a [`workspace`], [`exec`] runs the line from [`command`], [`download`] fetches the
 //! output files → [`outcome`] combines the results. [`sweep`] ends a command, also that of a lost attempt.
 //! [`durable`] runs the same line in a way that outlives the node.
+//!
+//! [`reboot`] and [`copy`] use the same logins. Each is an `operation`, and holds a `dialog` with its own scripts.
 
 pub mod command;
+pub mod copy;
+mod dialog;
+mod dialog_stream;
 pub mod download;
 pub mod durable;
 pub mod exec;
@@ -16,9 +21,11 @@ pub mod host_log;
 pub mod host_task;
 mod leftovers;
 pub mod line;
+mod operation;
 pub mod options;
 pub mod outcome;
 pub mod progress;
+pub mod reboot;
 mod record;
 pub mod script;
 mod selector_hints;

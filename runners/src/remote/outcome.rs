@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use domain::executions::show::fault::CONNECTION_ERROR;
 use model::execution::remote_work::HOST_FLAG;
-use model::{FileRef, Json, JsonMap, Status};
+use model::{FileRef, Json, JsonMap, Object, Status};
 use serde_json::{Value, json};
 
 use crate::runner::AttemptOutcome;
@@ -19,6 +19,8 @@ pub enum CommandEnd {
     Exited(i32),
     /// Killed after this many seconds.
     TimedOut(u64),
+    /// A reboot or a copy has exceeded its time limit, as this text says.
+    Overdue(String),
     /// Killed because the execution was stopped.
     Stopped,
     /// The login shell is csh or fish, and has run no part of the line.
@@ -53,6 +55,8 @@ pub struct HostOutcome {
     pub files: HostFiles,
     /// The reason why a command that was to outlive its node has run in the plain way.
     pub not_durable: Option<&'static str>,
+    /// Further members of the host's part of the result.
+    pub facts: Object,
 }
 
 /// The entries of a host's output directory, by name.
@@ -74,7 +78,14 @@ impl HostOutcome {
             may_still_run: false,
             files: HostFiles::default(),
             not_durable: None,
+            facts: Object::new(),
         }
+    }
+
+    /// Returns the outcome of a host that an adopted attempt has no record of.
+    pub fn unknown_to_first_node(host: &str) -> Self {
+        let error = format!("Not started. The node that began this execution couldn't use host {host}.");
+        Self::without_output(CommandEnd::Failed(error))
     }
 
     pub fn succeeded(&self) -> bool {
@@ -91,6 +102,7 @@ impl HostOutcome {
                 true,
                 Some(format!("Failed executing command on host \"{host}\" Command didn't finish in {seconds} seconds")),
             ),
+            CommandEnd::Overdue(error) => (TIMEOUT_CODE, true, Some(error)),
             CommandEnd::Stopped => (STOPPED_CODE, false, Some(STOPPED_TEXT.to_owned())),
             CommandEnd::RejectedByShell => {
                 (CONNECTION_CODE, false, Some("The login shell rejected the command.".to_owned()))
@@ -99,6 +111,7 @@ impl HostOutcome {
             CommandEnd::Failed(error) | CommandEnd::Abandoned(error) => (CONNECTION_CODE, false, Some(error)),
         };
         let mut value = shell_result(succeeded, code, form.apply(self.stdout), form.apply(self.stderr));
+        value.extend(self.facts.into_iter().map(|(name, fact)| (name, fact.into())));
         if !self.files.stored.is_empty() {
             value.insert("files".to_owned(), json!(self.files.stored).into());
         }
@@ -137,7 +150,9 @@ pub fn ending(hosts: Vec<(String, HostOutcome)>, allow_partial_failure: bool, fo
         // If each of these timed out, so did the execution.
         let failed = hosts.iter().position(|(_, outcome)| !outcome.succeeded());
         let looked_at = if allow_partial_failure { hosts.len() } else { failed.map_or(0, |at| at + 1) };
-        let timed_out = |(_, outcome): &(String, HostOutcome)| matches!(outcome.end, CommandEnd::TimedOut(_));
+        let timed_out = |(_, outcome): &(String, HostOutcome)| {
+            matches!(outcome.end, CommandEnd::TimedOut(_) | CommandEnd::Overdue(_))
+        };
         if hosts.iter().take(looked_at).all(timed_out) { Status::Timeout } else { Status::Failed }
     };
     AttemptOutcome::new(status, values(hosts, form))

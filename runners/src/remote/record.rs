@@ -31,11 +31,16 @@ pub enum Entry {
         plain: String,
         node: String,
     },
+    /// A host that an [operation](super::operation) is about to change, or has changed.
+    Noted {
+        noted: String,
+        note: String,
+    },
     Content(Content),
 }
 
 /// The facts about a durable attempt's command that a change of its pack must not affect.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Content {
     /// See [`Script::digest`](super::script::Script::digest).
     pub digest: String,
@@ -45,6 +50,13 @@ pub struct Content {
 impl Entry {
     pub fn of(execution: &Execution) -> BTreeSet<Self> {
         execution.remote_work.as_ref().and_then(|work| Deserialize::deserialize(&work.details).ok()).unwrap_or_default()
+    }
+
+    pub fn note_of(&self, host: &str) -> Option<&str> {
+        match self {
+            Self::Noted { noted, note } if noted == host => Some(note),
+            _ => None,
+        }
     }
 }
 
@@ -63,6 +75,7 @@ struct State {
     started: BTreeMap<String, StartedScript>,
     /// The node that runs the command of each such host.
     plain: BTreeMap<String, String>,
+    notes: BTreeMap<String, String>,
     /// The reason why each of these hosts isn't followed.
     obstacles: BTreeMap<String, String>,
     /// Set for a durable attempt.
@@ -99,6 +112,7 @@ impl HostRecord {
                 Entry::Unproven { unproven } => drop(state.unproven.insert(unproven)),
                 Entry::Started { started, script } => drop(state.started.insert(started, *script)),
                 Entry::Plain { plain, node } => drop(state.plain.insert(plain, node)),
+                Entry::Noted { noted, note } => drop(state.notes.insert(noted, note)),
                 Entry::Content(content) => state.content = Some(content),
             }
         }
@@ -143,6 +157,14 @@ impl HostRecord {
         self.state.lock().started.get(host).cloned()
     }
 
+    pub fn note(&self, host: &str) -> Option<String> {
+        self.state.lock().notes.get(host).cloned()
+    }
+
+    pub fn any_note(&self) -> Option<String> {
+        self.state.lock().notes.values().next().cloned()
+    }
+
     /// Returns `true` if a lost node may have started something on the host that can't be followed. A step is tried again
     /// on a host that merely hasn't greeted, because no step works with a forced command.
     pub fn has_lost_command(&self, host: &str, is_step: bool) -> bool {
@@ -185,6 +207,22 @@ impl HostRecord {
         self.change(run, set).await
     }
 
+    /// Fails if the attempt now belongs to another node. Nodes try to continue the attempt at least `until` then.
+    pub async fn set_note(
+        &self,
+        run: &Attempt<'_>,
+        host: &str,
+        note: &str,
+        until: Timestamp,
+    ) -> Result<(), AttemptError> {
+        let set = |state: &mut State| {
+            state.notes.insert(host.to_owned(), note.to_owned());
+            state.follow_until = state.follow_until.max(Some(until));
+            true
+        };
+        self.change(run, set).await
+    }
+
     pub async fn set_obstacle(&self, run: &Attempt<'_>, host: &str, obstacle: Option<String>) {
         let set = |state: &mut State| match obstacle {
             Some(obstacle) => state.obstacles.insert(host.to_owned(), obstacle).is_none(),
@@ -205,7 +243,8 @@ impl HostRecord {
     /// Never makes the first write, which tells other nodes that work may be under way.
     pub async fn store_progress(&self, run: &Attempt<'_>) {
         let is_due = |state: &mut State| {
-            (state.version > 0 || !state.started.is_empty()) && std::mem::take(&mut state.has_new_progress)
+            (state.version > 0 || !state.started.is_empty() || !state.notes.is_empty())
+                && std::mem::take(&mut state.has_new_progress)
         };
         if let Err(AttemptError(error)) = self.change(run, is_due).await {
             tracing::debug!(error, "can't record the progress of hosts");
@@ -238,6 +277,7 @@ impl HostRecord {
         let started = state.started.clone().into_iter();
         entries.extend(started.map(|(started, script)| Entry::Started { started, script: Box::new(script) }));
         entries.extend(state.plain.clone().into_iter().map(|(plain, node)| Entry::Plain { plain, node }));
+        entries.extend(state.notes.clone().into_iter().map(|(noted, note)| Entry::Noted { noted, note }));
         entries.extend(state.content.clone().map(Entry::Content));
         let work = RemoteWork {
             hosts: self.hosts.clone(),

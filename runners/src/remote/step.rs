@@ -11,7 +11,7 @@ use crate::process::Capture;
 const MAX_STDERR_BYTES: usize = 4096;
 
 /// Modes in which a terminal neither shows nor interprets a password.
-const PASSWORD_MODES: [(Pty, u32); 5] =
+pub(super) const PASSWORD_MODES: [(Pty, u32); 5] =
     [(Pty::ECHO, 0), (Pty::ICANON, 0), (Pty::ISIG, 0), (Pty::IEXTEN, 0), (Pty::IXON, 0)];
 
 pub struct StepOutcome {

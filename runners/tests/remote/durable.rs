@@ -29,18 +29,18 @@ use crate::common::Bed;
 const JOB: &str =
     "echo >>runs; echo before; echo $$ >pid; while [ -e job ] && [ ! -e go ]; do sleep 0.1; done; echo after";
 
-struct Host {
-    sshd: Sshd,
-    bed: Bed,
-    stall: Arc<Stall>,
+pub struct Host {
+    pub sshd: Sshd,
+    pub bed: Bed,
+    pub stall: Arc<Stall>,
 }
 
-/// Holds back the answer to the write that records a script, as if its node were frozen before it says "go".
+/// Holds back the answer to the write that records a script or a note, as if its node were frozen before it says "go".
 #[derive(Debug, Default)]
-struct Stall {
-    is_armed: AtomicBool,
-    began: CancellationToken,
-    end: CancellationToken,
+pub struct Stall {
+    pub is_armed: AtomicBool,
+    pub began: CancellationToken,
+    pub end: CancellationToken,
 }
 
 #[derive(Debug)]
@@ -53,7 +53,8 @@ impl Intercept for Stalling {
     }
 
     async fn commit(&self, batch: Batch) -> Result<Vec<WriteOutcome>, StoreError> {
-        let is_record = |write: &Write| matches!(write, Write::Update { body, .. } if body.contains("\"started\""));
+        let has_entry = |body: &str| body.contains("\"started\"") || body.contains("\"noted\"");
+        let is_record = |write: &Write| matches!(write, Write::Update { body, .. } if has_entry(body));
         let records = batch.writes.iter().any(is_record);
         let applied = self.0.commit(batch).await;
         if records && self.1.is_armed.swap(false, Ordering::SeqCst) {
@@ -69,7 +70,7 @@ impl Host {
         Self::with("", "", "NOPASSWD: ALL").await
     }
 
-    async fn with(mounts: &str, config: &str, rights: &str) -> Option<Self> {
+    pub async fn with(mounts: &str, config: &str, rights: &str) -> Option<Self> {
         let sudoers = format!("{USER} ALL=(ALL) {rights}");
         let sshd = Sshd::on(Machine { mounts, ..Machine::default() }, "127.0.0.1", config, Some(&sudoers))?;
         std::fs::set_permissions(&sshd.directory, Permissions::from_mode(0o777)).unwrap();
@@ -105,7 +106,7 @@ impl Host {
         std::fs::write(self.sshd.at("go"), "").unwrap();
     }
 
-    async fn end(&self, id: Id) -> (Status, Value) {
+    pub async fn end(&self, id: Id) -> (Status, Value) {
         let done = self.bed.completed(id).await;
         (done.status, self.bed.result(&done.doc).await["127.0.0.1"].take())
     }
@@ -115,7 +116,7 @@ impl Host {
     }
 
     /// Starts the pool of another node, and gives it the attempt as recovery does.
-    async fn adopt(&self, id: Id) -> (AbortOnDropHandle<()>, watch::Sender<Option<Session>>) {
+    pub async fn adopt(&self, id: Id) -> (AbortOnDropHandle<()>, watch::Sender<Option<Session>>) {
         let mut options = RunnerOptions::default();
         adjust(&self.sshd, &mut options);
         let (session, on_session) = watch::channel(Some(Session { node: "n2".to_owned(), epoch: 2 }));
@@ -169,6 +170,26 @@ async fn late_go_of_a_frozen_node_starts_nothing() {
     host.go();
     let (status, result) = host.end(id).await;
     assert_eq!((status, host.runs(), &result["stdout"]), (Status::Succeeded, 1, &json!("before\nafter")), "{result}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn attempt_whose_node_is_lost_right_after_the_claim_runs_once() {
+    let Some(mut host) = Host::new().await else { return };
+    host.bed.stop_pool().await;
+    host.bed.add_action("linux.wait_for_ssh", "python-script", "", json!({"hostname": {"type": "string"}})).await;
+    host.go();
+    for (action, parameters) in
+        [("core.remote", host.parameters(json!({}))), ("linux.wait_for_ssh", json!({"hostname": here(&host.sshd)}))]
+    {
+        let requested = host.bed.request(action, parameters).await;
+        let claim = model::Claim { node: "lost".to_owned(), session: 1 };
+        let info = model::RunnerInfo { hostname: "lost".to_owned(), pid: 1 };
+        domain::executions::claim(&host.bed.services, &requested, claim, info).await.unwrap();
+        let _other = host.adopt(requested.id).await;
+        let done = host.bed.completed(requested.id).await;
+        assert_eq!((done.status, done.attempt, host.runs()), (Status::Succeeded, 1, 1), "{:?}", done.result);
+        assert_eq!(done.remote_work, None);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

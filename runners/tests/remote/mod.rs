@@ -1,10 +1,12 @@
 //! The remote runners with Debian's sshd on loopback.
 
 mod access;
+mod copy;
 mod durable;
 mod logins;
 mod many_hosts;
 mod proxies;
+mod reboot;
 mod resolution;
 mod reuse;
 mod scripts;

@@ -14,6 +14,7 @@
 
 #[cfg(feature = "expressions")]
 pub mod expressions;
+pub mod fake_boot;
 mod host;
 pub mod resources;
 mod run;

@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use anyhow::{Context, Result};
 use e2e::eventually;
+use model::execution::remote_work::{COPY_RUNNER, REBOOT_RUNNER};
 use model::runner::{Capabilities, Place, Program};
 use model::schema::effective_parameters;
 use model::{Action, Object, RunnerType};
@@ -66,6 +67,14 @@ impl Walk {
         for (name, _) in runner.runner_parameters.iter().filter(|(_, schema)| schema["immutable"] != true) {
             parameters[name] = self.usual.get(name).map_or(json!({}), |value| json!({"default": value}));
         }
+        if runner.name == COPY_RUNNER {
+            parameters["source_host"] = json!({"default": "box"});
+            parameters["source"] = json!({"default": self.site.path("ops/actions/a.py")});
+            parameters["destination"] = json!({"default": self.site.path("copy")});
+            // The host is this machine too, and its files are what a copy is for.
+            parameters["source"]["immutable"] = json!(true);
+            parameters["destination"]["immutable"] = json!(true);
+        }
         if runner.runner_parameters.contains_key("env") {
             parameters["env"] = json!({"default": self.environment()?});
         }
@@ -113,9 +122,11 @@ impl Walk {
                 "declare {name} of {}",
                 action.reference
             );
-            if WARNINGS
-                .iter()
-                .any(|effect| warnings.contains(&format!(" {name} lets the users of this action {effect}")))
+            // The host is this machine, so a reboot is never requested.
+            if runner.name == REBOOT_RUNNER
+                || WARNINGS
+                    .iter()
+                    .any(|effect| warnings.contains(&format!(" {name} lets the users of this action {effect}")))
             {
                 continue;
             }

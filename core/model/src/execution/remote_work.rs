@@ -15,6 +15,10 @@ pub const HOSTS_FIELD: &str = "may_still_run_on";
 /// The action that runs Ansible playbooks, which nodes implement themselves.
 pub const PLAYBOOK_ACTION: &str = "core.playbook";
 
+/// The runner types of `linux.reboot` and `core.copy`. Any node can continue their attempts.
+pub const REBOOT_RUNNER: &str = "remote-reboot";
+pub const COPY_RUNNER: &str = "remote-copy";
+
 /// The parameter with which a remote command or script outlives its node.
 pub const DURABLE_PARAMETER: &str = "durable";
 

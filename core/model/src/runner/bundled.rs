@@ -9,6 +9,7 @@ use super::Effect::{Changes, Communicates, Computes};
 use super::Program::{BuiltIn, Given, Python, Script, Workflow};
 use super::Shell::Posix;
 use super::{Effect, Parameters, Program};
+use crate::execution::remote_work::{COPY_RUNNER, REBOOT_RUNNER};
 
 pub(super) struct BundledAction {
     pub program: Program,
@@ -16,7 +17,7 @@ pub(super) struct BundledAction {
     pub parameters: Parameters,
 }
 
-pub(super) fn find(reference: &str) -> Option<BundledAction> {
+pub(super) fn find(reference: &str, runner_type: &str) -> Option<BundledAction> {
     let (program, effect, parameters): (_, _, Parameters) = match reference {
         "chatops.format_execution_result" => (BuiltIn, Computes, &[(Value, &["execution_id"])]),
         "chatops.match" => (Python, Computes, &[(Value, &["text"])]),
@@ -30,6 +31,9 @@ pub(super) fn find(reference: &str) -> Option<BundledAction> {
         "chatops.run" => (Workflow, Changes, &[(Value, &["user", "whisper", "text", "channel"])]),
         "core.announcement" => (BuiltIn, Communicates, &[(Value, &["message"])]),
         "core.approve" | "core.ask" | "core.signal" | "core.wait" => (BuiltIn, Communicates, &[]),
+        // Users had actions with these names before Squall did.
+        "core.copy" if runner_type == COPY_RUNNER => (BuiltIn, Changes, &[]),
+        "linux.reboot" if runner_type == REBOOT_RUNNER => (BuiltIn, Changes, &[]),
         "core.echo" | "core.error" => (Given, Computes, &[(Value, &["message"])]),
         "core.http" => (
             BuiltIn,

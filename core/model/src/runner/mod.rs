@@ -96,7 +96,7 @@ impl Capabilities {
     /// Like [`Self::of_runner`], with what is known of a bundled action.
     pub fn of_action(reference: &str, runner_type: &str) -> Self {
         let of_runner = Self::of_runner(runner_type);
-        bundled::find(reference).map_or(of_runner, |action| Self {
+        bundled::find(reference, runner_type).map_or(of_runner, |action| Self {
             program: action.program,
             effect: action.effect,
             ..of_runner
@@ -132,7 +132,7 @@ impl Action {
 
     /// Returns `true` for the actions of Squall's own packs, except the samples. All their parameters are declared.
     pub fn is_bundled(&self) -> bool {
-        bundled::find(&self.reference).is_some()
+        bundled::find(&self.reference, &self.runner_type).is_some()
     }
 
     /// Returns the control of a parameter of the runner or of a bundled action.
@@ -164,9 +164,9 @@ impl Action {
     }
 }
 
-/// Like [`Action::declared_control`]. A bundled action is known by its ref alone.
+/// Like [`Action::declared_control`], where only the names of the action and its runner type are known.
 pub fn declared_control(reference: &str, runner_type: &str, parameter: &str) -> Option<Control> {
-    let own = bundled::find(reference).and_then(|action| control_in(action.parameters, parameter));
+    let own = bundled::find(reference, runner_type).and_then(|action| control_in(action.parameters, parameter));
     own.or_else(|| Capabilities::of_runner(runner_type).control(parameter))
 }
 

@@ -8,6 +8,7 @@ use super::Control::{
 };
 use super::Shell::{Cmd, Posix, PowerShell};
 use super::{Capabilities, Effect, FileSupport, Place, Program};
+use crate::execution::remote_work::{COPY_RUNNER, REBOOT_RUNNER};
 
 /// A runner type that StackStorm's database had, or that a program has added to the library.
 pub(super) const FOREIGN: Capabilities = Capabilities {
@@ -145,6 +146,36 @@ pub(super) fn find(runner_type: &str) -> Option<Capabilities> {
                 (OptionPrefix, &["kwarg_op"]),
                 (PrivateKey, &["private_key"]),
                 (Value, &["password", "passphrase", "sudo_password", "parallel", "reuse_connection", "durable"]),
+            ],
+        },
+        REBOOT_RUNNER => Capabilities {
+            program: Program::BuiltIn,
+            place: Place::Ssh,
+            effect: Effect::Changes,
+            files: FileSupport::Unsupported,
+            parameters: &[
+                (Setting, &["timeout"]),
+                (Hosts, &["hosts"]),
+                (Account, &["username"]),
+                (Address, &["port", "bastion_host"]),
+                (Safeguard, &["allow_own_machine"]),
+                (PrivateKey, &["private_key"]),
+                (Value, &["password", "passphrase", "sudo_password"]),
+            ],
+        },
+        COPY_RUNNER => Capabilities {
+            program: Program::BuiltIn,
+            place: Place::Ssh,
+            effect: Effect::Changes,
+            files: FileSupport::Unsupported,
+            parameters: &[
+                (Setting, &["timeout"]),
+                (Hosts, &["source_host", "hosts"]),
+                (Directory, &["source", "destination"]),
+                (Account, &["username", "sudo", "source_sudo"]),
+                (Address, &["port", "bastion_host"]),
+                (PrivateKey, &["private_key"]),
+                (Value, &["password", "passphrase", "sudo_password"]),
             ],
         },
         "winrm-cmd" => Capabilities {

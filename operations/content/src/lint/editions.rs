@@ -102,7 +102,7 @@ impl Review<'_> {
 
     fn check_login(&mut self, action: &str, place: Place) {
         let action = self.known.resolve_action(action, &place, &mut Findings::default());
-        if action.is_some_and(|action| action.capabilities().place == model::runner::Place::Ssh) {
+        if action.is_some_and(|action| action.capabilities().control("reuse_connection").is_some()) {
             let message = "This task could reuse the SSH login of an earlier one. If it must see changed groups or \
                            limits, pass reuse_connection: false.";
             self.report(|new| new.reuses_connections, place, message);

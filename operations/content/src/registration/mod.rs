@@ -6,6 +6,7 @@ pub(crate) mod config_sync;
 pub mod former_actions;
 pub mod host_policies;
 pub mod overrides;
+mod own_reboot;
 pub(crate) mod pack_registration;
 pub(crate) mod pack_resource;
 pub mod register;

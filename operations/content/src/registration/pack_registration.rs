@@ -63,6 +63,7 @@ impl<'a> PackRegistration<'a> {
         let others = if is_in_place { settings.pack_dirs.clone() } else { Vec::new() };
         let mut files = read(dir, settings.base_path.clone(), others, only.cloned()).await?;
         super::route_files::ignore_others(services, &mut files).await?;
+        super::own_reboot::keep(services, &mut files).await?;
         // Not the cached ones: the change that is being registered may have stored others.
         let teams =
             if services.rbac.is_on() { auth::rbac::stored_teams(&*services.store).await? } else { Teams::default() };

@@ -85,6 +85,7 @@ impl Feature {
     pub const ENCRYPTED_SETTINGS: Self = Self { name: "Encrypted settings", since: 10 };
     pub const ENCRYPTED_WORKFLOWS: Self = Self { name: "Encrypted state of workflows", since: 11 };
     pub const ABANDONED_RETRIES: Self = Self { name: "Retrying abandoned executions", since: 11 };
+    pub const REBOOT_AND_COPY: Self = Self { name: "linux.reboot and core.copy", since: 11 };
     pub const DURABLE_SCRIPTS: Self = Self { name: "Scripts that outlive their node", since: 11 };
     pub const LASTING_HOST_LOCKS: Self = Self { name: "Locks that outlast their runs, and turns of tasks", since: 11 };
     pub const HOST_POLICIES: Self = Self { name: "Policies on hosts and groups", since: 11 };

@@ -42,8 +42,7 @@ impl DurableHosts<'_> {
         let Ok(route) = &destination.route else { return Ok(Box::pin(self.plain.run(destination)).await) };
         let host = destination.key.as_str();
         if !task.record.has_host(host) {
-            let error = format!("Not started. The node that began this execution couldn't use host {host}.");
-            return Ok(HostOutcome::without_output(CommandEnd::Failed(error)));
+            return Ok(HostOutcome::unknown_to_first_node(host));
         }
         let proof = &Proof::default();
         let sweep = self.plain.sweep(route, proof);

@@ -96,13 +96,16 @@ impl Handshaker {
         let verifier =
             self.host_keys.verifier(&route.host, route.port, &route.trust).with_tried(&adjustments.tried_keys);
         let mut config = self.config();
+        if route.is_bulk {
+            config.preferred.cipher.to_mut().sort_by_key(|name| *name != cipher::AES_256_GCM);
+        }
         verifier.prefer_known(&mut config.preferred).await?;
         let is_filtered = banners == Banners::Skipped;
         if is_filtered {
             banner::restrict(&mut config.preferred);
         }
         let ((secret_sender, mut secret), (key_sender, key)) = (oneshot::channel(), oneshot::channel());
-        let (stream, guard) = transport.relay(is_filtered.then_some(BannerFilter(key)));
+        let (stream, guard) = transport.relay(is_filtered.then_some(BannerFilter(key)), route.is_bulk);
         let is_openssh = Arc::<AtomicBool>::default();
         let client = Client { verifier, secret: is_filtered.then_some(secret_sender), is_openssh: is_openssh.clone() };
         let connected = client::connect_stream(Arc::new(config), stream, client).await;

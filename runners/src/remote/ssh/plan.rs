@@ -198,6 +198,7 @@ impl Planner<'_> {
                 credential,
                 trust: trust(&config, &tokens, role),
                 via: Via::Tcp(config.tcp.clone()),
+                is_bulk: false,
             };
             let behind = role.behind().unwrap_or(&route);
             let hops = match (role, text(self.parameters, "bastion_host"), &config.proxy) {

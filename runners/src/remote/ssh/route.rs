@@ -19,6 +19,17 @@ pub struct Route {
     pub(super) credential: Credential,
     pub(super) trust: HostTrust,
     pub via: Via,
+    /// See [`Self::for_bulk_data`].
+    pub(super) is_bulk: bool,
+}
+
+impl Route {
+    /// Makes its connections prefer AES-GCM, which servers compute several times as fast as the default cipher, and use
+    /// larger buffers.
+    #[must_use]
+    pub fn for_bulk_data(self) -> Self {
+        Self { is_bulk: true, ..self }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq)]

@@ -15,6 +15,7 @@ use super::route::TcpOptions;
 /// for what its host may still send, it would hold up all other tunnels of its jump host. Allocated as needed.
 const MAX_BUFFERED_BYTES: usize = 8 * 1024 * 1024;
 const CHUNK_BYTES: usize = 16 * 1024;
+const BULK_CHUNK_BYTES: usize = 128 * 1024;
 /// Time for a closed session's last messages.
 const CLOSE_GRACE_PERIOD: Duration = Duration::from_secs(1);
 
@@ -46,7 +47,8 @@ impl Transport {
     }
 
     /// Returns the session's end of the stream. Bytes are relayed until either side closes, or the guard is dropped.
-    pub fn relay(self, filter: Option<BannerFilter>) -> (DuplexStream, DropGuard) {
+    pub fn relay(self, filter: Option<BannerFilter>, is_bulk: bool) -> (DuplexStream, DropGuard) {
+        let chunk_bytes = if is_bulk { BULK_CHUNK_BYTES } else { CHUNK_BYTES };
         let (session, ours) = tokio::io::duplex(MAX_BUFFERED_BYTES);
         let closed = CancellationToken::new();
         let guard = closed.clone().drop_guard();
@@ -54,8 +56,8 @@ impl Transport {
         tokio::spawn(async move {
             let _carrier = carrier;
             let ((from_host, mut to_host), (from_session, mut to_session)) = (split(stream), split(ours));
-            let mut from_host = BufReader::with_capacity(CHUNK_BYTES, from_host);
-            let mut from_session = BufReader::with_capacity(CHUNK_BYTES, from_session);
+            let mut from_host = BufReader::with_capacity(chunk_bytes, from_host);
+            let mut from_session = BufReader::with_capacity(chunk_bytes, from_session);
             let inbound = async {
                 if let Some(filter) = filter {
                     filter.relay_login(&mut from_host, &mut to_session).await?;

@@ -13,6 +13,7 @@ mod outcomes;
 mod pack_files;
 mod protection_rights;
 mod protection;
+mod reboots_and_copies;
 mod rerun_edits;
 mod reruns;
 mod results;

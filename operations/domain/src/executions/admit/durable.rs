@@ -1,6 +1,6 @@
 //! Decides which executions have scripts that outlive their node.
 
-use model::execution::remote_work::DURABLE_PARAMETER;
+use model::execution::remote_work::{COPY_RUNNER, DURABLE_PARAMETER, REBOOT_RUNNER};
 use model::runner::Place;
 use model::{Action, Execution};
 use serde_json::Value;
@@ -16,10 +16,14 @@ pub fn is_durable(services: &Services, action: &Action, parameter: Option<&Value
         && services.supports(Feature::DURABLE_SCRIPTS)
 }
 
+pub(crate) fn is_reboot_or_copy(plan: &Plan) -> bool {
+    [REBOOT_RUNNER, COPY_RUNNER].contains(&plan.runner.name.as_str())
+}
+
 /// Returns `true` if a new execution is known to be durable. If a template decides that, its runner says so later.
 pub(crate) fn is_durable_request(services: &Services, plan: &Plan, execution: &Execution) -> bool {
     if !plan.runner.runner_parameters.contains_key(DURABLE_PARAMETER) {
-        return false;
+        return is_reboot_or_copy(plan);
     }
     let given = execution.parameters.member(DURABLE_PARAMETER);
     let default = plan.action.parameters.get(DURABLE_PARAMETER).and_then(|schema| schema.get("default"));

@@ -104,6 +104,9 @@ fn require_features(services: &Services, plan: &Plan, request: &ExecutionRequest
     if request.action == "core.sendmail" && request.parameters.get("files").is_some() {
         services.require(Feature::SENDMAIL_FILES)?;
     }
+    if crate::executions::admit::durable::is_reboot_or_copy(plan) {
+        services.require(Feature::REBOOT_AND_COPY)?;
+    }
     if request.action == PLAYBOOK_ACTION {
         services.require(Feature::PLAYBOOKS)?;
     }

@@ -1,0 +1,43 @@
+# shellcheck shell=sh disable=SC2154
+# Stores `s_size` bytes in a private directory beside the destination, and reports their checksum. The file gets its mode
+# and its name only when the node says "commit". If the input ends before that, nothing remains.
+
+check_destination() {
+    [ ! -d "$1" ] || fail "It is a directory. To copy into it, end the destination with a slash."
+    [ ! -e "$1" ] || [ -f "$1" ] || fail "It exists, and isn't a regular file."
+}
+
+# The node sends nothing else until it has the checksum, so a buffer can't swallow its next word.
+receive() {
+    if [ "$s_size" = 0 ]; then
+        true
+    elif dd if=/dev/null iflag=count_bytes,fullblock status=none 2>/dev/null; then
+        dd bs=128k count="$s_size" iflag=count_bytes,fullblock status=none
+    else
+        head -c "$s_size"
+    fi
+}
+
+umask 077
+cd -P "$s_directory" 2>/dev/null || fail "Its directory doesn't exist, or the login may not enter it."
+check_destination "./$s_name"
+# A lost node's transfer may still be open. Without its file, it can't commit.
+rm -rf "./$s_prefix".*
+s_temporary=${PWD%/}/$s_prefix.$s_mark
+trap 'exit 1' HUP INT TERM PIPE
+trap 'rm -rf "$s_temporary"' EXIT
+mkdir "$s_temporary" || exit
+# The owner of the parent could replace the directory with a link.
+cd -P "$s_temporary" && [ "$PWD" = "$s_temporary" ] || exit 1
+say ready
+receive >data || exit
+[ "$(($(wc -c <data)))" = "$s_size" ] || fail "The transfer has ended early."
+# A crash of the host must not leave an incomplete file under the final name.
+{ ! command -v sync >/dev/null || sync data; } &
+s_sum=$(digest <data) && wait $! || exit
+say received "$s_sum"
+read -r s_word && [ "$s_word" = commit ] || exit 1
+check_destination "../$s_name"
+chmod "$s_mode" data && mv -f data "../$s_name" || exit
+cd .. && sync . 2>/dev/null
+say committed

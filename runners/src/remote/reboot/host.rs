@@ -1,0 +1,205 @@
+//! The reboot of one host: read its boot id, store it, request the reboot, and log in until the id has changed.
+
+use std::time::Duration;
+
+use domain::executions::wait::permits::unconfirmed::MIN_LOGIN_INTERVAL;
+use model::{Backoff, ConfigDuration};
+use serde_json::json;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::visit::{HostState, VisitError, Visitor};
+use crate::remote::operation::Operation;
+use crate::remote::outcome::{CommandEnd, HostOutcome, unreachable};
+use crate::remote::ssh::{ConnectError, Route};
+
+const BOOT_ID_FILE: &str = "/proc/sys/kernel/random/boot_id";
+const MIN_BACKOFF: Duration = Duration::from_millis(250);
+const MAX_BACKOFF: Duration = Duration::from_secs(2);
+/// Time for most logins. TCP resends an unanswered request ever more rarely, and would notice the host's return late.
+const SHORT_LOGIN: Duration = Duration::from_secs(10);
+/// One in this many logins gets all of `ssh.connect_timeout`, for hosts that are slow to log in to.
+const LONG_LOGIN_INTERVAL: u32 = 4;
+const REMINDER_INTERVAL: Duration = Duration::from_secs(30);
+
+pub struct HostReboot<'a> {
+    operation: &'a Operation<'a>,
+    host: &'a str,
+    visitor: Visitor<'a>,
+    began: Instant,
+    /// Set once the host has accepted the request.
+    is_requested: bool,
+    /// The reason why the request has failed. A shutdown may cause that too, so only the next login decides.
+    refusal: Option<String>,
+    /// The last line of the output, and its time.
+    said: Option<(&'static str, Instant)>,
+}
+
+impl<'a> HostReboot<'a> {
+    pub fn new(operation: &'a Operation<'a>, host: &'a str, route: &'a Route) -> Self {
+        let visitor = Visitor { run: operation.run, route };
+        Self { operation, host, visitor, began: Instant::now(), is_requested: false, refusal: None, said: None }
+    }
+
+    pub async fn run(mut self) -> HostOutcome {
+        let (old, answer) = match self.operation.record.note(self.host) {
+            // The host may be back already, so even a canceled execution asks it once.
+            Some(old) => {
+                let answer = self.visit(&old, 0).await;
+                (old, answer)
+            }
+            None if self.operation.record.is_restored() => return self.restored(),
+            None => match Box::pin(self.begin()).await {
+                Ok(begun) => begun,
+                Err(end) => return HostOutcome::without_output(end),
+            },
+        };
+        Box::pin(self.wait(&old, answer)).await
+    }
+
+    /// Returns the old boot id, and the answer to the request.
+    async fn begin(&mut self) -> Result<(String, Result<HostState, VisitError>), CommandEnd> {
+        let Self { operation, host, visitor, .. } = *self;
+        let read = async {
+            let connected = visitor.connect().await;
+            let connection =
+                connected.map_err(|error| CommandEnd::Unreachable(unreachable(host, &error.to_string())))?;
+            match visitor.ask(&connection, "", false).await {
+                Ok(HostState::Up(boot)) => Ok((connection, boot)),
+                Ok(_) => Err(CommandEnd::Failed(format!("The boot id of host {host} is empty."))),
+                Err(error) => Err(CommandEnd::Failed(format!("Can't read the boot id of host {host}. {error}."))),
+            }
+        };
+        let (connection, old) = operation.canceled.run_until_cancelled(read).await.ok_or(CommandEnd::Stopped)??;
+        let own = tokio::fs::read_to_string(BOOT_ID_FILE).await.unwrap_or_default();
+        if own.trim() == old && operation.flag("allow_own_machine") != Some(true) {
+            return Err(CommandEnd::Failed(format!(
+                "Host {host} is the machine that node {} runs on. To reboot it anyway, set allow_own_machine.",
+                operation.run.host.options.hostname
+            )));
+        }
+        operation.store_note(host, &old).await?;
+        if operation.canceled.is_cancelled() {
+            return Err(CommandEnd::Stopped);
+        }
+        self.began = Instant::now();
+        operation.say(host, &format!("Requesting the reboot. The host has {} to return.", self.limit()));
+        let answer = visitor.ask(&connection, &old, true).await;
+        Ok((old, answer))
+    }
+
+    async fn wait(mut self, old: &str, mut answer: Result<HostState, VisitError>) -> HostOutcome {
+        let canceled = &self.operation.canceled;
+        let mut backoff = Backoff::new(MIN_BACKOFF, MAX_BACKOFF);
+        let mut logins = 0_u32;
+        loop {
+            let is_overdue = self.began.elapsed() >= self.operation.timeout;
+            if let Some(outcome) = self.judge(old, &answer, is_overdue) {
+                return outcome;
+            }
+            // If failed logins were more frequent, OpenSSH would ban the node.
+            let is_rejected = matches!(&answer, Err(VisitError::Login(error)) if error.is_refusal());
+            let delay = if is_rejected { MIN_LOGIN_INTERVAL } else { backoff.next_delay() };
+            logins = logins.wrapping_add(1);
+            let next = async {
+                sleep(delay).await;
+                self.visit(old, logins).await
+            };
+            let Some(next) = canceled.run_until_cancelled(Box::pin(next)).await else {
+                let stdout = "A reboot can't be withdrawn, so the host may still restart.".to_owned();
+                self.operation.say(self.host, &stdout);
+                return HostOutcome { stdout, may_still_run: true, ..HostOutcome::without_output(CommandEnd::Stopped) };
+            };
+            answer = next;
+        }
+    }
+
+    /// Logs in, and repeats the request unless the host has answered it.
+    async fn visit(&self, old: &str, number: u32) -> Result<HostState, VisitError> {
+        let connecting = self.visitor.connect();
+        let connection = if number.is_multiple_of(LONG_LOGIN_INTERVAL) {
+            connecting.await?
+        } else {
+            timeout(SHORT_LOGIN, connecting).await.map_err(|_| ConnectError::TimedOut(SHORT_LOGIN))??
+        };
+        let requests = !self.is_requested
+            && self.refusal.is_none()
+            && !self.operation.canceled.is_cancelled()
+            && !self.operation.record.is_restored();
+        self.visitor.ask(&connection, old, requests).await
+    }
+
+    /// Returns the outcome, or `None` if the wait goes on.
+    fn judge(&mut self, old: &str, answer: &Result<HostState, VisitError>, is_overdue: bool) -> Option<HostOutcome> {
+        let host = self.host;
+        let end = match (answer, &self.refusal) {
+            (Ok(HostState::Up(boot)), _) if boot != old => {
+                let facts = json!({"boot_id": boot, "previous_boot_id": old});
+                return Some(self.operation.succeed(
+                    host,
+                    "The host has rebooted, and accepts logins.".to_owned(),
+                    facts,
+                ));
+            }
+            (Ok(HostState::Refused(reason)), _) => {
+                self.refusal = Some(reason.clone());
+                return None;
+            }
+            (Ok(_), Some(reason)) => CommandEnd::Failed(format!("Host {host} refused the reboot. {reason}.")),
+            (Ok(HostState::Up(_)), None) if !self.is_requested && self.operation.record.is_restored() => {
+                return Some(self.restored());
+            }
+            (Ok(HostState::Up(_)), None) if !self.is_requested && self.operation.canceled.is_cancelled() => {
+                CommandEnd::Stopped
+            }
+            (Ok(_), None) if is_overdue => {
+                let error = format!(
+                    "Host {host} never went down. It accepted the reboot, but still has its old boot id after {}.",
+                    self.limit()
+                );
+                return Some(HostOutcome {
+                    may_still_run: true,
+                    ..HostOutcome::without_output(CommandEnd::Overdue(error))
+                });
+            }
+            (Ok(_), None) => {
+                self.is_requested = true;
+                self.report("Waiting for the host to go down.");
+                return None;
+            }
+            (Err(error), _) if is_overdue => CommandEnd::Overdue(format!(
+                "Host {host} didn't come back within {} after its reboot. Last login: {}.",
+                self.limit(),
+                error.to_string().trim_end_matches('.')
+            )),
+            (Err(_), _) => {
+                self.report("The host is down. Waiting for it to accept a login.");
+                return None;
+            }
+        };
+        Some(HostOutcome::without_output(end))
+    }
+
+    /// Says what the node is waiting for, if that has changed or was said long ago.
+    fn report(&mut self, line: &'static str) {
+        match self.said {
+            Some((last, at)) if last == line && at.elapsed() < REMINDER_INTERVAL => return,
+            Some((last, _)) if last == line => {
+                let waited = ConfigDuration::secs(self.began.elapsed().as_secs());
+                self.operation.say(self.host, &format!("{line} ({waited} so far)"));
+            }
+            _ => self.operation.say(self.host, line),
+        }
+        self.said = Some((line, Instant::now()));
+    }
+
+    const fn limit(&self) -> ConfigDuration {
+        ConfigDuration(self.operation.timeout)
+    }
+
+    fn restored(&self) -> HostOutcome {
+        HostOutcome::without_output(CommandEnd::Abandoned(format!(
+            "The execution was restored from a backup, so it doesn't reboot host {}. That may have happened after the backup.",
+            self.host
+        )))
+    }
+}
