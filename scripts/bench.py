@@ -186,6 +186,11 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
             "3 steps on 200 hosts against scripts that end with their node: # times", "{} times as long"),
         Row("the node's CPU time for these", "remote-steps", "the node's CPU time for these steps: # times", "{} times as much"),
     ]),
+    "copy": (RESULT, [
+        Row("`core.copy` of 2 GiB, against a pipe of two `ssh` commands", "copy",
+            "a copy of 2048 MiB against a pipe of two ssh commands: # times", "{} times as long"),
+        Row("growth of the node's memory", "copy", "growth of the node's memory during these copies: # MB", "{} MB"),
+    ]),
     "rollout": (RESULT, [
         Row("an item among 1,000 hosts, against one among 100", "rollout",
             "an item of a rollout among 1000 hosts against one among 100: # times the node's CPU, # times",

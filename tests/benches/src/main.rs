@@ -36,8 +36,8 @@ struct Arguments {
     /// Measurements to run: limits, latency, throughput, rules, storms, fairness, criteria, chat, timers, idle, cli,
     /// many-rules, search,
     /// workflows, workflow-cost, steps, workflow-context, workflow-tests, validation, python, sensors, pack-edits, oversized,
-    /// parameters, elements, waits, api, history, teams, schedules, installation, fleet, hosts, remote-steps, rollout,
-    /// purge.
+    /// parameters, elements, waits, api, history, teams, schedules, installation, fleet, hosts, remote-steps, copy,
+    /// rollout, purge.
     /// Everything of a single box if none is named.
     /// After the word `cluster`: latency, backlog, fairness, workflows, workflow-cost, packs, failover, ticks, sensors,
     /// rolling, purge, with three nodes; scale, with 3, 9 and 24 (all need root).

@@ -3,6 +3,7 @@
 mod api;
 mod chat;
 mod cli;
+mod copy;
 mod criteria;
 mod elements;
 mod executions;
@@ -49,7 +50,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules many-rules search storms elements fairness criteria chat timers cli workflows workflow-cost steps workflow-context workflow-growth workflow-tests waits validation python python-packs sensors pack-edits oversized parameters api history teams schedules installation fleet hosts remote-steps rollout purge";
+const ALL: &str = "idle latency throughput rules many-rules search storms elements fairness criteria chat timers cli workflows workflow-cost steps workflow-context workflow-growth workflow-tests waits validation python python-packs sensors pack-edits oversized parameters api history teams schedules installation fleet hosts remote-steps copy rollout purge";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -85,6 +86,7 @@ pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: 
             "fleet" => fleet::run(&bench).await?,
             "hosts" => hosts::run(&bench).await?,
             "remote-steps" => remote_steps::run(&bench).await?,
+            "copy" => copy::run(&bench).await?,
             "rollout" => rollout::run(&bench).await?,
             "schedules" => schedules::run(&bench).await?,
             "installation" => Box::pin(installation::run(&bench)).await?,

@@ -123,12 +123,12 @@ async fn fleet(sshd: &Sshd, server: &Server, client: &mut Client) -> Result<f64>
     Ok(report("the node's CPU time for these steps", &cpu_times))
 }
 
-fn rounds() -> usize {
+pub(super) fn rounds() -> usize {
     number("SQUALL_BENCH_ROUNDS", 3).max(1)
 }
 
 /// Prints and returns the median ratio of the first time of each round to the second.
-fn report(title: &str, times: &[[f64; 2]]) -> f64 {
+pub(super) fn report(title: &str, times: &[[f64; 2]]) -> f64 {
     let [least, ratio, most] = spread(times.iter().map(|[ours, other]| ours / other));
     let [ours, other] = [0, 1].map(|side| spread(times.iter().map(|round| round[side]))[1]);
     println!("{title}: {ratio:.2} times ({least:.2} to {most:.2}; {ours:.2} s against {other:.2} s)");
