@@ -83,7 +83,7 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
             holds::on_run(world, work)
         }
         Change::Completed => {
-            let is_durable = work.runner_type == crate::scenario::REMOTE_RUNNER;
+            let is_durable = crate::scenario::HOST_RUNNERS.contains(&work.runner_type.as_str());
             require!(
                 !is_durable || work.status != model::Status::Abandoned,
                 "outlives-its-node",

@@ -25,7 +25,7 @@ use super::journal::Journal;
 use super::lockstep::{Gate, Lockstep};
 use super::stand_in::{self, StandIn};
 use super::{FOREVER, KEY_FILE};
-use crate::scenario::{POOL, REMOTE_RUNNER, RUNNER};
+use crate::scenario::{HOST_RUNNERS, POOL, RUNNER};
 
 const NODE_NAME: &str = "simulated";
 const TOKEN_SECRET: [u8; 32] = [7; 32];
@@ -106,6 +106,8 @@ impl Roles {
             .with(stand_in::RUNNER_TYPE, self.stand_in.clone())
             .with(stand_in::SCRIPT_TYPE, self.stand_in.clone())
             .with(stand_in::REMOTE_TYPE, self.stand_in.clone())
+            .with(stand_in::REBOOT_TYPE, self.stand_in.clone())
+            .with(stand_in::COPY_TYPE, self.stand_in.clone())
             .with(ORQUESTA, Arc::new(WorkflowRunner::Orquesta(workflows.clone())))
             .with(ACTION_CHAIN, Arc::new(WorkflowRunner::ActionChain(workflows.clone())))
             .with(MISTRAL, Arc::new(WorkflowRunner::Mistral(workflows.clone())));
@@ -134,10 +136,10 @@ fn settings(data: &Path) -> Result<Settings> {
     let mut runner_types = runners::registry::declarations();
     runner_types.retain(|declaration| {
         serde_json::from_str::<Value>(declaration)
-            .is_ok_and(|runner| runner["name"] != RUNNER && runner["name"] != REMOTE_RUNNER)
+            .is_ok_and(|runner| runner["name"] != RUNNER && HOST_RUNNERS.iter().all(|name| runner["name"] != *name))
     });
     runner_types.extend([ORQUESTA, ACTION_CHAIN, MISTRAL, stand_in::RUNNER_TYPE, stand_in::REMOTE_TYPE]);
-    runner_types.push(stand_in::SCRIPT_TYPE);
+    runner_types.extend([stand_in::SCRIPT_TYPE, stand_in::REBOOT_TYPE, stand_in::COPY_TYPE]);
     Ok(Settings {
         pools: [Default::default(), POOL.parse()?].into(),
         runner_types,

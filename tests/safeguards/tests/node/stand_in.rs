@@ -24,6 +24,12 @@ pub const RUNNER_TYPE: &str = r#"{"name": "local-shell-cmd", "runner_module": "s
 pub const REMOTE_TYPE: &str = r#"{"name": "remote-shell-cmd", "runner_module": "stand_in",
     "runner_parameters": {"hosts": {"type": "string"}, "durable": {"type": "boolean"}}}"#;
 
+pub const REBOOT_TYPE: &str =
+    r#"{"name": "remote-reboot", "runner_module": "stand_in", "runner_parameters": {"hosts": {"type": "string"}}}"#;
+
+pub const COPY_TYPE: &str =
+    r#"{"name": "remote-copy", "runner_module": "stand_in", "runner_parameters": {"source_host": {"type": "string"}}}"#;
+
 pub const SCRIPT_TYPE: &str = include_str!("../../../../runners/src/local_shell/local_shell_script.json");
 
 pub struct StandIn {
@@ -89,9 +95,8 @@ impl StandIn {
         let mut input: Box<Input> = serde_json::from_value(parameters.clone())?;
         input.principal = serde_json::from_value(run.principal().to_string().into())?;
         input.script = tokio::fs::read_to_string(run.pack_directory().await?.join(SCRIPT)).await?;
-        for item in
-            run.parameters.runner.get("hosts").and_then(Value::as_str).into_iter().flat_map(|list| list.split(','))
-        {
+        let lists = ["hosts", "source_host"].into_iter().filter_map(|name| run.parameters.runner.get(name)?.as_str());
+        for item in lists.flat_map(|list| list.split(',')) {
             let name = item.trim_start_matches("host:");
             let selected = run.execution.selection.as_ref().and_then(|selection| selection.hosts.get(name));
             input.hosts.insert(name.to_owned(), selected.map(|host| host.login.describe(name)).unwrap_or_default());

@@ -161,9 +161,12 @@ fn stand_in(scenario: &Scenario, setup: &Setup, reference: &str, mut action: Val
             None => {}
         }
         if scenario.hosts {
-            action["parameters"]["hosts"] = json!({"immutable": true, "default": "group:{{ host }}"});
-            action["parameters"]["durable"] = json!({"default": true});
-            action["runner_type"] = json!(REMOTE_RUNNER);
+            let name = if scenario.host_runner == HostRunner::Copy { "source_host" } else { "hosts" };
+            action["parameters"][name] = json!({"immutable": true, "default": "group:{{ host }}"});
+            if scenario.host_runner == HostRunner::Command {
+                action["parameters"]["durable"] = json!({"default": true});
+            }
+            action["runner_type"] = json!(scenario.host_runner.name());
         }
         if scenario.teams && scenario.pool {
             action["pool"] = json!(POOL);

@@ -104,6 +104,7 @@ pub fn generate(seed: u64) -> Scenario {
         installed: dice.chance(dice.by_theme([30, 50, 30, 90, 50])),
         files: dice.chance(30),
         hosts: false,
+        host_runner: HostRunner::Command,
         choices: dice.maybe(35, |d| d.one_of(&[Choices::Key, Choices::Key, Choices::Action])),
         initially: initially.into_iter().filter_map(|(percent, switch)| dice.maybe(percent, |_| switch)).collect(),
         workflows,
@@ -123,6 +124,10 @@ pub fn generate(seed: u64) -> Scenario {
     }
     if dice.chance(dice.by_theme([15, 25, 0, 10, 35])) {
         dice.add_list(&mut scenario);
+    }
+    // Only commands can get files.
+    if scenario.hosts && !scenario.files {
+        scenario.host_runner = dice.one_of(&[HostRunner::Command, HostRunner::Reboot, HostRunner::Copy]);
     }
     scenario
 }

@@ -54,6 +54,8 @@ pub struct Scenario {
     pub choices: Option<Choices>,
     /// `ops.work` runs on the group of registered hosts that has the name of its `host`.
     pub hosts: bool,
+    /// With hosts: the runner type of `ops.work`.
+    pub host_runner: HostRunner,
     /// Editions, disabled policies and `internal` at the start.
     pub initially: Vec<Switch>,
     /// By ref.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::execution::remote_work::{COPY_RUNNER, REBOOT_RUNNER};
 use serde::{Deserialize, Serialize};
 
 /// A workflow calls only later ones.
@@ -24,6 +25,8 @@ pub const ALARM: &str = "core.noop";
 /// The runner type of the stand-in actions.
 pub const RUNNER: &str = "local-shell-cmd";
 pub const REMOTE_RUNNER: &str = "remote-shell-cmd";
+/// The runner types of stand-ins that act on hosts.
+pub const HOST_RUNNERS: [&str; 3] = [REMOTE_RUNNER, REBOOT_RUNNER, COPY_RUNNER];
 /// The only registered host that is in both groups.
 pub const SHARED_HOST: &str = "shared";
 /// The start of the parameter `machine`.
@@ -267,5 +270,25 @@ impl Workflow {
 
     pub fn predecessors<'a>(&'a self, task: &'a Task) -> impl Iterator<Item = &'a str> {
         task.after.iter().map(String::as_str).filter(|name| self.tasks.contains_key(*name))
+    }
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum HostRunner {
+    #[default]
+    Command,
+    Reboot,
+    /// The group is the copy's `source_host`, so every check of hosts applies to that parameter.
+    Copy,
+}
+
+impl HostRunner {
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Command => REMOTE_RUNNER,
+            Self::Reboot => REBOOT_RUNNER,
+            Self::Copy => COPY_RUNNER,
+        }
     }
 }

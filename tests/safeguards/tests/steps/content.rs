@@ -153,7 +153,7 @@ pub fn flip(sim: &mut Simulation, switch: &Switch) -> Result<bool> {
         Switch::Deleted | Switch::Renamed | Switch::Internal => deploy(sim, Pack::Ops)?,
         Switch::Disabled(ref action) => put_action(sim, action)?,
         Switch::RunnerDisabled => {
-            for name in [RUNNER, REMOTE_RUNNER] {
+            for name in [RUNNER, REMOTE_RUNNER, sim.world.scenario.host_runner.name()] {
                 let path = format!("/runnertypes/{name}");
                 let mut runner = sim.get(User::Admin, &path)?.body;
                 runner["enabled"] = json!(!is_on);
