@@ -15,6 +15,10 @@ create_host() { # number, number of hosts
     } >"$dir/disk/etc/hosts"
 }
 
+# systemd-nspawn exits with 133 when its host asks for a reboot.
+# shellcheck disable=SC2016
+NSPAWN_WITH_REBOOTS='while systemd-nspawn "$@"; [ $? = 133 ]; do :; done'
+
 start_host() { # number
     local dir=$LAB_DIR/hosts/$1 group binds=("--bind=$LAB_DIR/shared")
     # The namespace outlives the host, and with it a virtual address.
@@ -38,7 +42,7 @@ start_host() { # number
         done
         echo "$LAB_CPU_SHARES" >/sys/fs/cgroup/cpu/squall-lab/cpu.shares 2>/dev/null || true
         # MongoDB keeps keys in memory that is never swapped out, and keepalived adds an address.
-        exec setsid systemd-nspawn --quiet --register=no --keep-unit --boot --machine="$(host_name "$1")" \
+        exec setsid sh -c "$NSPAWN_WITH_REBOOTS" - --quiet --register=no --keep-unit --boot --machine="$(host_name "$1")" \
             --directory="$dir/root" --network-namespace-path="/run/netns/$(host_name "$1")" --resolv-conf=off \
             --timezone=off --link-journal=no --console=pipe --system-call-filter=@memlock \
             --capability=CAP_NET_ADMIN "${binds[@]}" </dev/null >>"$dir/console" 2>&1
@@ -63,7 +67,7 @@ kill_host() { # number
     if grep -qa systemd-nspawn "/proc/$pid/cmdline" 2>/dev/null; then
         # Otherwise this machine's kernel would close the host's connections, and refuse new ones at once.
         ip link set "lab$1" down || true
-        pkill -KILL -P "$pid" || true
+        pkill -KILL -P "$(pgrep -P "$pid")" || true
         await_end "$pid"
     fi
     rm -f "$dir/pid"
