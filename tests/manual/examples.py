@@ -88,7 +88,7 @@ COMMAND_TIMEOUT = 120.0
 STOP_TIMEOUT = 40.0
 POLL_INTERVAL = 0.1
 ID = re.compile(r"\b[0-9a-f]{24}\b")
-FILE_NAME = re.compile(r"# ([\w/.-]+\.(?:yaml|py|txt))\n")
+FILE_NAME = re.compile(r"# ([\w/.-]+\.(?:yaml|py|txt)|files/\w+)\n")
 QUERY = re.compile(r"st2 \S+ (list|get)\b")
 
 
