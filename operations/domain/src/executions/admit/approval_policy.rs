@@ -8,8 +8,7 @@ use model::execution::hosts::{LABEL_SEPARATOR, host_names};
 use model::execution::{Continuation, UntrustedText};
 use model::host::selection::HostSelection;
 use model::host::selector::Selector;
-use model::trigger::timer;
-use model::{Execution, Id, Object, Policy, ResourceSnapshot, TriggeredBy};
+use model::{Execution, Id, Object, Policy, ResourceSnapshot};
 use serde_json::Value;
 
 use super::changes::can_quote_settings;
@@ -20,6 +19,7 @@ use crate::executions::record::mask::ExecutionMask;
 use crate::executions::record::secrets::ExecutionSecrets;
 use crate::executions::show::view;
 use crate::executions::wait::approval;
+use crate::executions::wait::exempt_schedules::{EXEMPT_SCHEDULES, is_exempt_tick};
 use crate::rendering::fixed_settings::FixedSettings;
 use crate::rendering::pack_config::masked_settings;
 use crate::services::catalog::Plan;
@@ -27,8 +27,6 @@ use crate::{Result, Services};
 
 pub const POLICY: &str = Policy::APPROVAL;
 
-/// The parameter that names the rules whose ticks need no approval.
-pub(super) const EXEMPT_SCHEDULES: &str = "exempt_schedules";
 const ACTION: &str = "core.approve";
 /// Room for the action's title in that of an approval.
 const MAX_ACTION_TITLE_CHARS: usize = 100;
@@ -46,29 +44,6 @@ pub(super) async fn find(services: &Services, action: &str) -> Result<Option<Arc
 pub(super) async fn guarding(services: &Services, execution: &Execution) -> Result<Option<Arc<Policy>>> {
     let Some(policy) = find(services, &execution.action).await? else { return Ok(None) };
     Ok((!is_exempt_tick(services, &policy, execution).await?).then_some(policy))
-}
-
-/// Returns `true` if the timer of a schedule that the policy exempts has started the execution.
-pub(super) async fn is_exempt_tick(services: &Services, policy: &Policy, execution: &Execution) -> Result<bool> {
-    let exempt = model::texts(policy.parameters.get(EXEMPT_SCHEDULES));
-    match execution.cause.as_deref().filter(|cause| execution.parent.is_none() && exempt.contains(&cause.rule_ref)) {
-        Some(cause) => Box::pin(is_tick(services, cause)).await,
-        None => Ok(false),
-    }
-}
-
-/// Returns `true` if a timer has fired the event. Webhooks, sensors and users can send events of its trigger, too.
-async fn is_tick(services: &Services, cause: &TriggeredBy) -> Result<bool> {
-    let timer = match services.catalog.snapshot(cause.trigger).await? {
-        Some(snapshot) => snapshot.body["id"].as_str().and_then(|id| id.parse().ok()),
-        // The first execution of a trigger stores its snapshot.
-        None => match cause.trigger_ref() {
-            Some(reference) => services.catalog.trigger(&reference).await?.map(|trigger| trigger.id),
-            None => None,
-        },
-    };
-    let event = timer.zip(cause.occurrence_time());
-    Ok(event.is_some_and(|(id, at)| timer::is_tick(id, cause.trigger_instance_id, at)))
 }
 
 pub(super) fn approval_id(guarded: Id) -> Id {

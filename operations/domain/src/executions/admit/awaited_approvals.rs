@@ -4,9 +4,8 @@
 use bus::Queue;
 use model::execution::context::Field;
 use model::{Execution, ExecutionContext, Id, Resource as _, Status, Timestamp};
-use store::{Condition, Query, StoreExt};
+use store::{Condition, StoreExt};
 
-use super::hosts::protection::question::subject;
 use super::prepare::prepare;
 use super::{AdmittedExecution, ExecutionRequest};
 use crate::executions::basis::baseline;
@@ -98,7 +97,7 @@ pub(crate) async fn on_completed(services: &Services, execution: &Execution) -> 
     approvals.extend(execution.policy_approval);
     let may_protect_hosts = execution.parent.is_none() && execution.coverage.is_some();
     if may_protect_hosts || execution.consents().iter().any(|consent| consent.holder == execution.id) {
-        let open = guards(execution.id, unfinished::with_status(unfinished::statuses()));
+        let open = kinds::guards(execution.id, unfinished::with_status(unfinished::statuses()));
         approvals.extend(services.store.ids(Execution::COLLECTION, &open).await?);
     }
     if execution.workflow_execution.is_some() && !execution.awaited_approvals.is_empty() {
@@ -114,14 +113,6 @@ pub(crate) async fn on_completed(services: &Services, execution: &Execution) -> 
     }
 }
 
-/// Narrows a query to the approvals below an execution that aren't its tasks.
-pub(super) fn guards(holder: Id, query: Query) -> Query {
-    query
-        .and(Condition::Eq("parent", holder.into()))
-        .and(Condition::Eq("runner", approval::RUNNER.into()))
-        .and(Condition::Absent("workflow_execution"))
-}
-
 /// Returns the shared approval for which a task waited when it ended, if that can't be decided because of a cancellation.
 async fn obsolete_question(services: &Services, task: &Execution) -> Result<Option<Id>> {
     let Some(&id) = task.awaited_approvals.last() else { return Ok(None) };
@@ -135,7 +126,7 @@ fn is_renewal(approval: &Execution) -> bool {
 
 /// Returns `true` for an approval for which several tasks may wait.
 fn is_shared(approval: &Execution) -> bool {
-    is_renewal(approval) || subject(approval).is_some()
+    is_renewal(approval) || kinds::protected_hosts(approval).is_some()
 }
 
 async fn release_all(services: &Services, guarded: Id, approval: &Execution) -> Result<()> {
@@ -150,7 +141,7 @@ async fn release_all(services: &Services, guarded: Id, approval: &Execution) -> 
         let before = budget::Budget::mark();
         while let Some(mut page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
             page.retain(|task| {
-                let may_wait = match subject(approval) {
+                let may_wait = match kinds::protected_hosts(approval) {
                     Some(_) => task.status.is_unclaimed() && task.parent.is_some(),
                     None => task.consents().iter().any(|consent| consent.holder == guarded),
                 };
@@ -173,7 +164,7 @@ async fn release(services: &Services, guarded: Id, approval: &Execution, refusal
         // A nested workflow passes the approver on to its later tasks.
         let is_covered = guarded.status.is_unclaimed() || guarded.action_is_workflow;
         // A task gets the approver of protected hosts with the consent, if it needs that.
-        let is_covered = is_covered && subject(approval).is_none();
+        let is_covered = is_covered && kinds::protected_hosts(approval).is_none();
         let has_new_approver = is_covered && guarded.add_approvers(approval::approver(approval).as_slice());
         if guarded.status.is_completed() || !guarded.awaited_approvals.contains(&approval.id) {
             // The new revision keeps it from beginning to wait for an approval that it has just seen open.

@@ -18,7 +18,7 @@ use super::{AdmittedExecution, approval_policy};
 use crate::executions::basis::approved_hosts::ApprovedHosts;
 use crate::executions::basis::baseline::{self, is_version_of, originals, pack_of};
 use crate::executions::basis::local_edits;
-use crate::executions::record::large;
+use crate::executions::record::{kinds, large};
 use crate::executions::update;
 use crate::executions::wait::inquiry::{self, Inquiry};
 use crate::executions::wait::{approval, waits};
@@ -102,7 +102,7 @@ pub(crate) async fn record(services: &Services, approval: &Execution) -> Result<
     let is_given = approval.status == Status::Succeeded && inquiry::is_inquiry(approval);
     let Some(subject) = approval.coverage.as_deref().filter(|_| is_given) else { return Ok(()) };
     let asked = Box::pin(inquiry::read(services, approval)).await?;
-    let protected = super::hosts::protection::question::subject(approval);
+    let protected = kinds::protected_hosts(approval);
     let is_by_policy = protected.is_some() || approval.parent.map(approval_policy::approval_id) == Some(approval.id);
     let (mut next, mut innermost) = (approval.parent, None);
     for _ in 0..=approval.depth {

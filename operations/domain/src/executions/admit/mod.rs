@@ -90,6 +90,7 @@ use crate::executions::basis::Basis;
 use crate::executions::basis::decision::{Facts, Question, Verdict, decide};
 use crate::executions::show::host_results::HostResults;
 use crate::executions::wait::approval_settings::REMIND;
+use crate::executions::wait::exempt_schedules::EXEMPT_SCHEDULES;
 use crate::executions::wait::window;
 use crate::{DomainError, Feature, Result, Services};
 
@@ -178,7 +179,7 @@ pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
     match policy.policy_type.as_str() {
         _ if policy.host_target().is_some() => services.require(Feature::HOST_POLICIES),
         _ if policy.has_pattern() => services.require(Feature::SHARED_WINDOWS),
-        approval_policy::POLICY if policy.parameters.contains_key(approval_policy::EXEMPT_SCHEDULES) => {
+        approval_policy::POLICY if policy.parameters.contains_key(EXEMPT_SCHEDULES) => {
             services.require(Feature::EXEMPT_SCHEDULES)
         }
         approval_policy::POLICY if policy.parameters.contains_key(REMIND) => services.require(Feature::REMINDERS),

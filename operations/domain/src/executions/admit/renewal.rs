@@ -17,8 +17,8 @@ use super::{AdmittedExecution, ExecutionRequest, approval_policy, awaited_approv
 use crate::executions::StoredExecution;
 use crate::executions::basis::decision::{Changes, Facts, Question, Verdict, decide};
 use crate::executions::basis::{Basis, baseline};
-use crate::executions::record::large;
 use crate::executions::record::update::{change_stored, refuse};
+use crate::executions::record::{kinds, large};
 use crate::executions::wait::approval_settings::MAX_TITLE_CHARS;
 use crate::executions::wait::inquiry;
 use crate::rendering::fixed_settings::FixedSettings;
@@ -87,7 +87,7 @@ async fn wait(
     is_by_policy: bool,
 ) -> Result<StoredExecution> {
     let refusal = awaited_approvals::refusal(services, approval).await?;
-    let is_holder = approval.parent == Some(execution.id) && protected::subject(approval).is_some();
+    let is_holder = approval.parent == Some(execution.id) && kinds::protected_hosts(approval).is_some();
     let waiting = change_stored(services, execution.id, None, Some(execution.rev), |execution, now| {
         if is_by_policy {
             execution.policy_approval = Some(approval.id);

@@ -11,7 +11,6 @@ use super::approval;
 use super::approval_events::{remind, reminder_times};
 use super::response_marks;
 use crate::executions::StoredExecution;
-use crate::executions::admit::hosts::protection::question;
 use crate::executions::control::cancel::{cancel_workflows_between, is_below_stopped_workflow, root_of};
 use crate::executions::record::secrets::store_texts;
 use crate::executions::record::update::{advance, require_attempt, set_result, update};
@@ -102,11 +101,16 @@ pub async fn read(services: &Services, execution: &Execution) -> Result<Inquiry>
         return Ok(inquiry);
     }
     let approval = approval::from_result(execution, &result);
+    let is_person = |name: &str| {
+        let principal = model::Principal::parse(name);
+        matches!(principal, model::Principal::User(_)) && principal != services.system_user()
+    };
     Ok(Inquiry {
         schema: approval::response_schema(&approval),
         approval: Some(approval),
-        protection: question::subject(execution).map(HostProtection::from),
-        subject: execution.parent, requested_by: approval::requesters(execution).min_by_key(|user| !matches!(model::Principal::parse(user), person @ model::Principal::User(_) if person != services.system_user())).map(str::to_owned),
+        protection: kinds::protected_hosts(execution).map(HostProtection::from),
+        subject: execution.parent,
+        requested_by: approval::requesters(execution).min_by_key(|user| !is_person(user)).map(str::to_owned),
         ..inquiry
     })
 }

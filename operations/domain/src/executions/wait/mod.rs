@@ -3,9 +3,11 @@
 pub mod approval;
 pub mod approval_events;
 pub mod approval_settings;
+pub(super) mod exempt_schedules;
 pub mod freeze;
 pub mod inquiry;
 pub mod permits;
+pub(super) mod protected_hosts;
 mod response_marks;
 pub mod schedule;
 pub mod secret_source;

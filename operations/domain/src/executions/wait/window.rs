@@ -14,9 +14,8 @@ use model::{Execution, Id, Policy, Resource as _, Status, Timestamp};
 use serde_json::json;
 use store::{Condition, Query, StoreExt};
 
-use super::freeze;
+use super::{freeze, protected_hosts};
 use crate::access::rights;
-use crate::executions::admit::hosts::protection;
 use crate::executions::record::update::{advance, set_result, update};
 use crate::executions::report::follow_up::report_postponed_retry;
 use crate::executions::{NextStep, StoredExecution};
@@ -81,7 +80,7 @@ async fn windows_of(services: &Services, execution: &Execution) -> Result<Vec<Wi
         return Ok(windows);
     }
     let on_hosts = Vec::from_iter(on_hosts.iter().filter(|policy| policy.is_window()).cloned());
-    let protecting = Box::pin(protection::windows(services, execution, &on_hosts)).await?;
+    let protecting = Box::pin(protected_hosts::windows(services, execution, &on_hosts)).await?;
     for (policy, parsed) in all {
         let applies = match policy.host_target() {
             Some(_) => protecting.contains(&policy),

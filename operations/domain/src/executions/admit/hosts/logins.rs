@@ -4,13 +4,14 @@ use expr::params::FinalParameters;
 use model::runner::Place;
 use model::{Execution, Host};
 
-use super::protection::{self, Reach};
+use super::protection;
 use super::review::review;
 use crate::access::action_token::OPERATOR;
 use crate::executions::basis::Basis;
 use crate::executions::basis::written_hosts::WrittenHosts;
 use crate::executions::wait::permits::host_locks;
 use crate::executions::wait::permits::withheld_hosts::{self, WithheldHost};
+use crate::executions::wait::protected_hosts::Reach;
 use crate::hosts::{self, HostsByName};
 use crate::services::catalog::Plan;
 use crate::{Denial, DomainError, Result, Services};

@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::{Execution, Policy, Status};
 use store::{Condition, StoreExt};
 
-use super::reach::Reach;
-use super::run::{self, Run};
 use crate::executions::record::kinds;
+use crate::executions::wait::protected_hosts::Reach;
+use crate::executions::wait::protected_hosts::run::{self, Run};
 use crate::hosts::{self, lists};
 use crate::{Result, Services};
 

@@ -5,8 +5,6 @@
 
 mod foresight;
 pub(crate) mod question;
-mod reach;
-mod run;
 mod used;
 
 use std::collections::BTreeSet;
@@ -18,46 +16,15 @@ use model::{Execution, Policy, Status, Timestamp};
 use store::{Condition, Query, StoreExt};
 
 pub use self::question::awaited;
-pub(super) use self::reach::Reach;
-use self::run::Run;
 use crate::executions::admit::AdmittedExecution;
 use crate::executions::basis::protection::{Obstacle, ObstacleKind, Protection, obstacles};
 use crate::executions::basis::purpose;
 use crate::executions::record::hosts::set_selection;
 use crate::executions::update;
+use crate::executions::wait::protected_hosts::{Reach, applying};
 use crate::executions::wait::window;
 use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};
-
-/// Returns the policies that protect some of these hosts from the execution, whether or not their windows are closed.
-async fn applying(
-    services: &Services,
-    execution: &Execution,
-    policies: &[Arc<Policy>],
-    reach: &Reach,
-) -> Result<Option<(Run, Vec<Protection>)>> {
-    let reached = reach.hosts(services).await?;
-    let mut found = Vec::new();
-    for policy in policies {
-        let hosts = reached.values().filter(|host| policy.protects(host)).map(|host| host.name.clone());
-        let mut hosts = BTreeSet::from_iter(hosts);
-        hosts.extend(question::of_continued_run(services, execution, policy).await?);
-        if !hosts.is_empty() {
-            found.push(Protection { policy: policy.clone(), hosts, approved: BTreeSet::new(), used: BTreeSet::new() });
-        }
-    }
-    if found.is_empty() {
-        return Ok(None);
-    }
-    let run = Run::of(services, execution).await?;
-    let mut applying = Vec::new();
-    for protection in found {
-        if !run.is_exempt(services, execution, &protection.policy).await? {
-            applying.push(protection);
-        }
-    }
-    Ok(Some((run, applying)))
-}
 
 /// Returns the approvals, and the windows that are closed at this time, which protect some of these hosts.
 async fn find(
@@ -101,20 +68,6 @@ pub(crate) async fn before_start(services: &Services, execution: &Execution, at:
     let reach = Box::pin(Reach::before_start(services, execution)).await?;
     let purpose = purpose::of(services, execution).await?;
     Box::pin(find(services, execution, purpose, &policies, &reach, at)).await
-}
-
-/// Returns those of the windows on hosts for which an execution has to wait. A cleanup never does.
-pub(crate) async fn windows(
-    services: &Services,
-    execution: &Execution,
-    windows: &[Arc<Policy>],
-) -> Result<Vec<Arc<Policy>>> {
-    if windows.is_empty() || purpose::is_in_cleanup(services, execution).await? {
-        return Ok(Vec::new());
-    }
-    let reach = Reach::before_start(services, execution).await?;
-    let found = applying(services, execution, windows, &reach).await?;
-    Ok(found.into_iter().flat_map(|(_, all)| all).map(|protection| protection.policy).collect())
 }
 
 /// Puts approvals in front of a new run, and takes from a cleanup the selected hosts that it may not reach. Returns `true`

@@ -10,37 +10,19 @@ use api::executions::HostProtection;
 use model::execution::coverage::Consent;
 use model::host::protection::ProtectedHosts;
 use model::{Execution, Id, Policy, Status};
-use store::{Batch, Condition, Query, StoreExt};
+use store::{Batch, Condition, StoreExt};
 
 use super::foresight;
-use super::run::{self, Run};
 use crate::executions::admit::{AdmittedExecution, approval_policy, awaited_approvals, consents, submit};
 use crate::executions::basis::protection::{Obstacle, list};
 use crate::executions::record::update::change_stored;
 use crate::executions::record::{kinds, unfinished};
+use crate::executions::wait::protected_hosts::run::{self, Run};
 use crate::executions::{StoredExecution, update};
 use crate::{DomainError, Feature, Result, Services};
 
 /// Maximum number of approvals of protected hosts in one run.
 const MAX_APPROVALS: usize = 200;
-
-/// Returns what an approval is about, if a policy on hosts has asked for it.
-pub(crate) fn subject(approval: &Execution) -> Option<&ProtectedHosts> {
-    approval.coverage.as_ref()?.protected.first().filter(|_| kinds::is_guard(approval))
-}
-
-/// For a re-run from tasks, returns the protected hosts for which the run that it continues has asked. It asks for them
-/// before it starts, because its tasks or its cleanup may return to them.
-pub(super) async fn of_continued_run(services: &Services, rerun: &Execution, policy: &Policy) -> Result<Vec<String>> {
-    let Some(id) = rerun.continued().filter(|_| rerun.parent.is_none() && rerun.status.is_unclaimed()) else {
-        return Ok(Vec::new());
-    };
-    let approvals = services.store.find_all::<Execution>(&awaited_approvals::guards(id, Query::all())).await?;
-    let asked = approvals.iter().filter_map(|approval| subject(approval));
-    let names = asked.filter(|asked| asked.policy == policy.reference).flat_map(|asked| &asked.hosts);
-    let found = crate::hosts::named(services, names.map(String::as_str).collect()).await?.into_values();
-    Ok(found.filter(|host| policy.protects(host)).map(|host| host.name).collect())
-}
 
 fn next_id(root: &Execution, policy: &Policy) -> Id {
     let count = run::given(root, policy).count();
@@ -127,7 +109,7 @@ pub(in crate::executions::admit) async fn ask(
     if approval.status != Status::Succeeded {
         return Ok(Next::Wait(approval));
     }
-    if subject(&approval).is_none() {
+    if kinds::protected_hosts(&approval).is_none() {
         return Err(DomainError::Invalid("A node of an older release has dropped the approved hosts.".to_owned()));
     }
     consents::record(services, &approval).await?;
@@ -164,11 +146,11 @@ pub async fn awaited(services: &Services, execution: &Execution) -> Result<Vec<(
     let open = unfinished::with_status(unfinished::statuses());
     let query = match execution.awaited_approvals.as_slice() {
         _ if execution.status.is_completed() => return Ok(Vec::new()),
-        [] if is_run_under_way => awaited_approvals::guards(execution.id, open),
+        [] if is_run_under_way => kinds::guards(execution.id, open),
         [] => return Ok(Vec::new()),
         awaited => open.and(Condition::IdIn(awaited.to_vec())),
     };
     let found = services.store.find_all::<Execution>(&query).await?;
-    let subjects = found.iter().filter_map(|approval| subject(approval));
+    let subjects = found.iter().filter_map(|approval| kinds::protected_hosts(approval));
     Ok(subjects.map(|asked| (asked.approval, asked.into())).collect())
 }

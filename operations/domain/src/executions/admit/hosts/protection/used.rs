@@ -6,10 +6,10 @@ use model::execution::hosts::host_key;
 use model::{Execution, Id, Policy};
 use store::{Condition, StoreExt};
 
-use super::reach::Reach;
-use super::run::{self, Run};
 use crate::executions::basis::protection::Protection;
 use crate::executions::record::ancestors::generations;
+use crate::executions::wait::protected_hosts::Reach;
+use crate::executions::wait::protected_hosts::run::{self, Run};
 use crate::executions::wait::window;
 use crate::{Result, Services, hosts};
 

@@ -7,12 +7,12 @@ use model::{Execution, Policy};
 use store::{Condition, Query};
 
 use crate::executions::StoredExecution;
-use crate::executions::admit::approval_policy;
 use crate::executions::record::{draft, large};
+use crate::executions::wait::exempt_schedules::is_exempt_tick;
 use crate::{DomainError, Result, Services};
 
 /// The workflows above an execution. The methods take that execution, which may not be stored yet.
-pub(super) struct Run {
+pub(in crate::executions) struct Run {
     /// The innermost first.
     pub above: Vec<StoredExecution>,
 }
@@ -49,17 +49,20 @@ impl Run {
                 return Ok(true);
             }
         }
-        approval_policy::is_exempt_tick(services, policy, self.root(execution)).await
+        is_exempt_tick(services, policy, self.root(execution)).await
     }
 }
 
 /// Returns the approvals that a policy has got in the run of this outermost execution.
-pub(super) fn given<'a>(root: &'a Execution, policy: &Policy) -> impl Iterator<Item = &'a ProtectedHosts> {
+pub(in crate::executions) fn given<'a>(
+    root: &'a Execution,
+    policy: &Policy,
+) -> impl Iterator<Item = &'a ProtectedHosts> {
     root.coverage.iter().flat_map(|coverage| &coverage.protected).filter(|given| given.policy == policy.reference)
 }
 
 /// Finds the tasks below an outermost execution, and those of later runs of its action in the same trace.
-pub(super) fn tasks_since(root: &Execution) -> Query {
+pub(in crate::executions) fn tasks_since(root: &Execution) -> Query {
     Query::eq("trace", root.trace_id())
         .and(Condition::Eq("root_action", root.action.as_str().into()))
         .and(Condition::Ge("start_timestamp", root.start_timestamp.into()))

@@ -18,7 +18,7 @@ use crate::{DomainError, Result, Services};
 const ADDRESSES_PER_QUERY: usize = 200;
 
 #[derive(Debug, Default)]
-pub(in crate::executions::admit::hosts) struct Reach {
+pub(in crate::executions) struct Reach {
     /// Names of registered hosts.
     selected: BTreeSet<String>,
     plain: Vec<PlainHost>,
