@@ -33,6 +33,17 @@ pub fn options() -> Vec<Arg> {
     ]
 }
 
+/// Prints a warning for each reason why the cleanup has left hosts out.
+fn explain_skips_of_cleanup(document: &Value) {
+    let mut by_reason = std::collections::BTreeMap::<&str, Vec<&str>>::new();
+    for (host, reason) in document["skipped_by_cleanup"].as_object().into_iter().flatten() {
+        by_reason.entry(reason.as_str().unwrap_or_default()).or_default().push(host);
+    }
+    for (reason, hosts) in by_reason {
+        crate::terminal::print_warning(&format!("The cleanup skipped {}. Each is {reason}.", hosts.join(", ")));
+    }
+}
+
 /// Prints an execution in the way that the options request.
 pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapsed: &str) -> Result<()> {
     crate::wait_reason::explain(context, document).await;
@@ -43,6 +54,7 @@ pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapse
             skipped.join(", ")
         ));
     }
+    explain_skips_of_cleanup(document);
     let matches = &context.matches;
     let style = &context.style;
     if matches.has("all-items") {

@@ -85,6 +85,12 @@ export function Head({ raw, row, awaitsResponse, selection, listsHosts }: HeadPr
         )}
         {raw.hosts && listsHosts && <HostLinks label={row.isWorkflow ? "For" : "On"} hosts={raw.hosts} />}
         {raw.skipped_hosts && <HostLinks label="Skipped (out of service):" hosts={raw.skipped_hosts} />}
+        {raw.skipped_by_cleanup && (
+          <HostLinks
+            label="Skipped by the cleanup (protected, and not used by this run):"
+            hosts={Object.keys(raw.skipped_by_cleanup)}
+          />
+        )}
         {raw.hosts && raw.approved_by && (
           <span>
             Approved by <b>{raw.approved_by.join(", ")}</b>

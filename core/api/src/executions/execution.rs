@@ -2,6 +2,8 @@
 
 pub use model::StatusChange;
 
+use std::collections::BTreeMap;
+
 use model::resource::to_object;
 use model::{Id, Json, JsonMap, Object, Status, Timestamp};
 use schemars::JsonSchema;
@@ -48,6 +50,9 @@ pub struct Execution {
     /// Members of its groups that were left out, such as for maintenance.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped_hosts: Vec<String>,
+    /// The protected hosts that a loop of its cleanup has left out, each with the reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub skipped_by_cleanup: BTreeMap<String, String>,
     /// The users who approved it: by a policy, earlier in a workflow above it, or in one of its own tasks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub approved_by: Vec<String>,

@@ -11,7 +11,7 @@ use crate::http::{Attributes, Projection, Route};
 pub const ATTRIBUTES: Attributes = Attributes {
     excludable: &["result", "trigger_instance", "status"],
     // A status would mislead without them.
-    mandatory: &["skipped_hosts"],
+    mandatory: &["skipped_hosts", "skipped_by_cleanup"],
     cut: &["action", "runner", "liveaction", "rule", "trigger", "trigger_type", "trigger_instance"],
     ..Attributes::DEFAULT
 };

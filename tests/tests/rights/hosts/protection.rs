@@ -285,6 +285,7 @@ async fn a_cleanup_reaches_only_the_protected_hosts_that_its_run_has_used() -> R
     let undo = json!([site.each("undo", "group:web"), remote("group:web")]);
     let ask = json!({"name": "ask", "approve": {"title": "Go on?"}});
     site.steps("roll", json!({"steps": [site.step("a", "host:web1"), fail], "on_failure": undo}))?;
+    site.steps("only_loop", json!({"steps": [fail], "on_failure": [undo[0]]}))?;
     site.steps(
         "late",
         json!({"steps": [site.step("a", "host:web1"), ask, site.step("b", "host:web2")], "on_failure": undo}),
@@ -312,12 +313,24 @@ async fn a_cleanup_reaches_only_the_protected_hosts_that_its_run_has_used() -> R
     let id = site.admin.run("ops.roll", json!({})).await?;
     site.decide("reject", &["web1"], "").await?;
     site.ends(&id, "failed", "33").await;
+    // A re-run reaches the host that the cleanup has skipped.
+    let again = site.rerun(&id, json!({"tasks": ["a"], "after_rollback": "restart"})).await?;
+    site.decide("approve", &["web1"], "").await?;
+    assert_eq!(site.ends(&again, "failed", "11133").await["skipped_by_cleanup"]["web1"], Value::Null);
     let id = site.admin.run("ops.roll", json!({})).await?;
     site.decide("approve", &["web1"], "").await?;
-    site.ends(&id, "failed", "11133").await;
+    let ended = site.ends(&id, "failed", "11133").await;
+    let reason = ended["skipped_by_cleanup"]["web2"].as_str().context("a reason")?;
+    assert!(reason.starts_with("protected by policy ") && ended["skipped_by_cleanup"]["web1"].is_null(), "{ended}");
+    assert_has(site.st2(&format!("execution get {id}"))?, &format!("The cleanup skipped web2. Each is {reason}."));
     let again = site.rerun(&id, json!({"tasks": ["verify"], "after_rollback": "keep"})).await?;
     site.decide("approve", &["web1"], "").await?;
     site.ends(&again, "failed", "1133").await;
+
+    let id = site.admin.run("ops.only_loop", json!({})).await?;
+    site.ends(&id, "failed", "3").await;
+    let table = site.admin.get(&format!("/v1/executions/{id}/table")).await?;
+    assert_has(table, &format!(r#""state":"not_started","cause":"The cleanup skipped it. It is {reason}.""#));
 
     let ended = site.ends(&site.admin.run("ops.sneak", json!({})).await?, "failed", "1").await;
     assert_has(&ended["result"], "A cleanup can reach only the protected hosts that its run has used.");

@@ -83,6 +83,7 @@ pub async fn execution_parts(
         hosts: execution.hosts.iter().filter(|_| wants("hosts")).flat_map(|hosts| hosts.names()).cloned().collect(),
         hosts_truncated: execution.hosts.as_ref().and_then(|hosts| hosts.is_truncated.then_some(true)),
         skipped_hosts: execution.selection.iter().flat_map(|selection| selection.skipped.keys()).cloned().collect(),
+        skipped_by_cleanup: execution.selection.as_ref().map(|it| it.skipped_by_cleanup.clone()).unwrap_or_default(),
         approved_by: execution.approved_by.clone(),
         root_action: execution.hosts.as_ref().and(execution.root_action.as_ref()).cloned(),
         parent: execution.parent,

@@ -1,6 +1,6 @@
 //! The selectors in `for_each` of a step.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::Execution;
@@ -35,10 +35,12 @@ pub async fn select_items(
         }
         own => own?.items,
     };
+    let mut unused = BTreeMap::new();
     if purpose == Purpose::Cleanup {
-        // They aren't recorded as skipped, because later steps and re-runs would then leave them out too.
-        let unused = Box::pin(protection::unused_items(services, workflow, &items)).await?;
-        items.retain(|item| Selector::host_in(item).is_none_or(|name| !unused.contains(name)));
+        unused = Box::pin(protection::unused_items(services, workflow, &items)).await?;
+        // A plain address stays in the list, and its task is refused.
+        unused.retain(|name, _| resolver.selection.hosts.contains_key(name));
+        items.retain(|item| Selector::host_in(item).is_none_or(|name| !unused.contains_key(name)));
     }
     if let Some(rerun) = workflow.continuation.as_ref().filter(|_| purpose != Purpose::Cleanup) {
         require_none_skipped(&resolver.selection, &rerun.failed_hosts)?;
@@ -46,10 +48,12 @@ pub async fn select_items(
     let HostSelection { groups, skipped, .. } = &resolver.selection;
     let recorded = update(services, workflow.id, |stored, _| {
         let selection = Arc::make_mut(stored.selection.get_or_insert_default());
-        let known = selection.groups.len() + selection.skipped.len();
+        let size = |of: &HostSelection| of.groups.len() + of.skipped.len() + of.skipped_by_cleanup.len();
+        let known = size(selection);
         selection.groups.extend(groups.clone());
         selection.skipped.extend(skipped.clone());
-        Ok(selection.groups.len() + selection.skipped.len() > known)
+        selection.skipped_by_cleanup.extend(unused.clone());
+        Ok(size(selection) > known)
     });
     Box::pin(recorded).await.map(|_| items)
 }

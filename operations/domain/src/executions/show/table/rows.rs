@@ -35,6 +35,8 @@ pub(super) struct Row {
     pub is_host: bool,
     /// The reason why a group has left this host out.
     pub skip_reason: Option<String>,
+    /// The reason why a cleanup has left the host out. It doesn't affect the row's state.
+    pub cleanup_skip_reason: Option<String>,
 }
 
 #[derive(Debug)]
@@ -149,7 +151,7 @@ impl<'a> Rows<'a> {
 
     fn add(&mut self, key: RowKey, name: String, is_host: bool) -> RowId {
         *self.by_key.entry(key).or_insert_with(|| {
-            self.all.push(Row { name, is_host, skip_reason: None });
+            self.all.push(Row { name, is_host, skip_reason: None, cleanup_skip_reason: None });
             self.all.len() - 1
         })
     }

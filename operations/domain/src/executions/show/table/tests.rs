@@ -93,6 +93,7 @@ impl Run {
             continues: None,
             hosts: Vec::new(),
             skipped_hosts: Vec::new(),
+            skipped_by_cleanup: Vec::new(),
             groups: crate::hosts::lists::Groups::new(),
             item: None,
             step_errors: Vec::new(),

@@ -85,6 +85,8 @@ impl<'a> Judge<'a> {
         let rollback = self.rollback(&marks);
         let Verdict(state, step, cause) = self.verdict(row, &marks, rollback);
         let own = &self.grid.rows.all[row];
+        let skip = own.cleanup_skip_reason.as_ref().map(|reason| format!("The cleanup skipped it. It is {reason}."));
+        let cause = cause.or(skip);
         TableRow {
             name: own.name.clone(),
             is_host: own.is_host,

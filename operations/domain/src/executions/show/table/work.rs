@@ -50,6 +50,8 @@ pub(super) struct Work {
     pub hosts: Vec<(Host, Outcome)>,
     /// Hosts that its groups have left out, each with the reason.
     pub skipped_hosts: Vec<(Host, String)>,
+    /// The hosts that a loop of its cleanup has left out, each with the reason.
+    pub skipped_by_cleanup: Vec<(Host, String)>,
     pub groups: Groups,
     /// For a nested list: its item.
     pub item: Option<Item>,
@@ -127,6 +129,8 @@ impl Work {
         }
         let selection = execution.selection.as_deref();
         let skipped = selection.iter().flat_map(|selection| &selection.skipped);
+        let skipped_by_cleanup = selection.iter().flat_map(|selection| &selection.skipped_by_cleanup);
+        let with_reason = |(name, reason): (&String, &String)| Some((Host::parse(name)?, reason.clone()));
         let is_nested = execution.action_is_workflow && execution.registered_action() != execution.action;
         let item = is_nested.then(|| mask.parameters_by_name().remove("item")).flatten();
         Ok(Self {
@@ -143,7 +147,8 @@ impl Work {
             ended: execution.end_timestamp,
             continues: execution.continued().or_else(|| execution.completes()),
             hosts,
-            skipped_hosts: skipped.filter_map(|(name, reason)| Some((Host::parse(name)?, reason.clone()))).collect(),
+            skipped_hosts: skipped.filter_map(with_reason).collect(),
+            skipped_by_cleanup: skipped_by_cleanup.filter_map(with_reason).collect(),
             groups: selection.map(|selection| selection.groups.clone()).unwrap_or_default(),
             item: item.map(|item| Item::shown(&item)),
             step_errors: if outcome.is_failure() { step_errors(services, execution).await? } else { Vec::new() },
@@ -175,7 +180,8 @@ impl Work {
         const ENTRY_BYTES: usize = 200;
         let causes = self.hosts.iter().map(|(_, outcome)| outcome).chain([&self.outcome]).flat_map(|it| &it.cause);
         let texts = causes.chain(self.step_errors.iter().map(|(_, cause)| cause)).map(String::len).sum::<usize>();
-        let entries = self.hosts.len() + self.skipped_hosts.len() + self.groups.values().map(Vec::len).sum::<usize>();
+        let skipped = self.skipped_hosts.len() + self.skipped_by_cleanup.len();
+        let entries = self.hosts.len() + skipped + self.groups.values().map(Vec::len).sum::<usize>();
         size_of::<Self>() + texts + (entries + 1) * ENTRY_BYTES
     }
 }

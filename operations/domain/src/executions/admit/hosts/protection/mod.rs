@@ -7,7 +7,7 @@ mod foresight;
 pub(crate) mod question;
 mod used;
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::executions::{HostProtection, ProtectionKind};
@@ -92,7 +92,7 @@ pub(in crate::executions::admit) async fn admit(services: &Services, admitted: &
 /// Leaves the hosts out, so that the others are still cleaned up. If a list would be empty, the claim refuses the task.
 fn skip(cleanup: &mut Execution, unused: &Obstacle) {
     let Some(mut selection) = cleanup.selection.as_deref().cloned() else { return };
-    let reason = format!("protected by policy {}, and this run hasn't used it", unused.policy.reference);
+    let reason = skip_reason(unused);
     for name in &unused.hosts {
         if selection.hosts.contains_key(name) {
             selection.skip(name, reason.clone());
@@ -103,16 +103,25 @@ fn skip(cleanup: &mut Execution, unused: &Obstacle) {
     }
 }
 
-/// Returns the hosts that a loop in a cleanup of this workflow has to leave out.
+fn skip_reason(unused: &Obstacle) -> String {
+    format!("protected by policy {}, and this run hasn't used it", unused.policy.reference)
+}
+
+/// Returns the hosts that a loop in a cleanup of this workflow has to leave out, each with the reason.
 pub(super) async fn unused_items(
     services: &Services,
     workflow: &Execution,
     items: &[String],
-) -> Result<BTreeSet<String>> {
+) -> Result<BTreeMap<String, String>> {
     let policies = services.catalog.host_policies().await?;
     let reach = Reach::of_items(items);
     let protections = find(services, workflow, Purpose::Cleanup, &policies, &reach, services.now()).await?;
-    Ok(obstacles(Purpose::Cleanup, &protections).into_iter().flat_map(|obstacle| obstacle.hosts).collect())
+    let mut unused = BTreeMap::new();
+    for obstacle in obstacles(Purpose::Cleanup, &protections) {
+        let reason = skip_reason(&obstacle);
+        unused.extend(obstacle.hosts.into_iter().map(|name| (name, reason.clone())));
+    }
+    Ok(unused)
 }
 
 /// Fails unless the policies on these hosts let a claimed execution log in.

@@ -163,6 +163,10 @@ impl<'a> Grid<'a> {
                 let row = self.rows.add_host(host);
                 self.rows.all[row].skip_reason.get_or_insert_with(|| reason.clone());
             }
+            for (host, reason) in &work.skipped_by_cleanup {
+                let row = self.rows.add_host(host);
+                self.rows.all[row].cleanup_skip_reason.get_or_insert_with(|| reason.clone());
+            }
             open.extend(self.tasks(work));
         }
     }
