@@ -17,7 +17,7 @@
   until: They are refused.
 - gates: [DURABLE_SCRIPTS]
   feature: "[Scripts that outlive their node](../guides/durable-scripts.md)"
-  until: Steps and commands with `durable` end with their node.
+  until: Steps and commands with `durable` end with their node. So do approvals, inquiries and notifications that it has just begun.
 - gates: [LIST_CLEANUP]
   feature: "[`on_failure` and `finally` beside a nested list](../reference/steps.md#cleanup-for-each-item)"
   until: A workflow that has them fails before its first step.

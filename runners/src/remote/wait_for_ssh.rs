@@ -66,7 +66,9 @@ impl Runner for WaitForSsh {
             }
             Err(format!("Exceeded max retries ({retries})"))
         };
+        let handover = run.stop.handover().clone();
         let (status, outcome) = tokio::select! {
+            () = handover.requested() => return Ok(handover.leave(None)),
             done = login => match done {
                 Ok(()) => (Status::Succeeded, Ok(json!(true))),
                 Err(error) => (Status::Failed, Err(error)),

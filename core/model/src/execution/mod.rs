@@ -188,7 +188,7 @@ pub struct Execution {
     pub external: Option<ExternalWork>,
     pub remote_work: Option<Box<remote_work::RemoteWork>>,
     /// Set if its hosts keep the state of its scripts, so that another runner can continue the attempt. That runner starts
-    /// each script that `remote_work` doesn't list.
+    /// each script that `remote_work` doesn't list. Also set for an action that is [repeatable](crate::Action::is_repeatable).
     #[serde(default, skip_serializing_if = "is_default")]
     pub adoptable: bool,
     /// When the scheduler released the execution. Set only in messages: the runner that claims the execution writes it

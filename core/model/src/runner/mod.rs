@@ -5,6 +5,7 @@
 
 mod bundled;
 mod control;
+mod repeatable;
 mod steps;
 mod types;
 

@@ -83,7 +83,10 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
             holds::on_run(world, work)
         }
         Change::Completed => {
-            let is_durable = crate::scenario::HOST_RUNNERS.contains(&work.runner_type.as_str());
+            let runner = work.runner_type.as_str();
+            let is_durable = crate::scenario::HOST_RUNNERS.contains(&runner)
+                || ["approval", "inquirer", "wait"].contains(&runner)
+                || work.action == crate::scenario::ALARM;
             require!(
                 !is_durable || work.status != model::Status::Abandoned,
                 "outlives-its-node",

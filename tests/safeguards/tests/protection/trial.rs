@@ -242,9 +242,9 @@ impl Trial<'_> {
         let has_failed = execution.status == Status::Failed && self.recorded.contains(&execution.id);
         // `finally` may name hosts that the run hasn't used.
         let has_finally = self.scenario.workflows.get(&execution.action).is_some_and(|it| !it.finally.is_empty());
-        // The node was lost while it prepared the question, which counts as a rejection.
         let is_unasked = execution.action == APPROVE && execution.status == Status::Abandoned;
-        if continued.is_some() || (has_failed && execution.action != APPROVE) || has_finally || is_unasked {
+        require!(!is_unasked, "question-outlives-its-node", "{} was abandoned", self.label(execution));
+        if continued.is_some() || (has_failed && execution.action != APPROVE) || has_finally {
             self.disturbed.insert(number);
         }
         if is_new_run {

@@ -1,4 +1,4 @@
-//! Decides which executions have scripts that outlive their node.
+//! Decides which executions outlive their node.
 
 use model::execution::remote_work::{COPY_RUNNER, DURABLE_PARAMETER, REBOOT_RUNNER};
 use model::runner::Place;
@@ -20,8 +20,12 @@ pub(crate) fn is_reboot_or_copy(plan: &Plan) -> bool {
     [REBOOT_RUNNER, COPY_RUNNER].contains(&plan.runner.name.as_str())
 }
 
-/// Returns `true` if a new execution is known to be durable. If a template decides that, its runner says so later.
-pub(crate) fn is_durable_request(services: &Services, plan: &Plan, execution: &Execution) -> bool {
+/// Returns `true` if another runner is known to be able to continue a new execution. If a template decides that, its
+/// runner says so later.
+pub(crate) fn is_adoptable(services: &Services, plan: &Plan, execution: &Execution) -> bool {
+    if plan.action.is_repeatable() {
+        return services.supports(Feature::DURABLE_SCRIPTS);
+    }
     if !plan.runner.runner_parameters.contains_key(DURABLE_PARAMETER) {
         return is_reboot_or_copy(plan);
     }

@@ -1,4 +1,5 @@
-//! Attempts that pass from one runner to another, because their hosts keep the state of their scripts.
+//! Attempts that pass from one runner to another, because their hosts keep the state of their scripts, or because they
+//! are [repeatable](model::Action::is_repeatable).
 //!
 //! The execution keeps its status, attempt and permits. Between two runners, its claim has the session 0, and its job is
 //! in the queue. Each change of the claim fences the former runner's writes.

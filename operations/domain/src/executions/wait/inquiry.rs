@@ -154,6 +154,8 @@ pub async fn mark_pending(
             return Ok(false);
         }
         require_attempt(execution, claimed)?;
+        // An adopted attempt has a record of its lost runners, but no work on hosts.
+        execution.remote_work = None;
         if execution.status == Status::Canceling {
             advance(execution, Status::Canceled, now)?;
             execution.postrun_pending = needs_post_run;

@@ -120,7 +120,7 @@ pub(super) fn build(services: &Services, Checked { rendered, pool }: Checked) ->
         behavior: request.behavior,
     };
     execution.check_at = Some(now.saturating_add(services.settings.redrive_after));
-    execution.adoptable = durable::is_durable_request(services, &plan, &execution);
+    execution.adoptable = durable::is_adoptable(services, &plan, &execution);
     if let Some(text) = &failure {
         set_error(&mut execution, text);
         // The transition from requested to failed is always allowed.
