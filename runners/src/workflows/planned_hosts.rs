@@ -26,10 +26,12 @@ impl Workflows {
         for one in all {
             let (action, lists) = match one {
                 Planned::Host(item) => (String::new(), vec![item]),
-                // Admission applies the edits of a re-run, which may name other hosts.
-                Planned::Input { .. } if !workflow.task_input.is_empty() => continue,
-                Planned::Input { action, input } => {
-                    let input = input.to_value();
+                Planned::Input { task, item, action, input } => {
+                    let mut input = input.to_value();
+                    // Admission applies the edits of a re-run, which may name other hosts.
+                    if let Some((input, edits)) = input.as_object_mut().zip(workflow.edits_of(&task, item)) {
+                        input.extend(edits.clone());
+                    }
                     let plan = self.services.catalog.plan(&action).await?;
                     let mut lists = plan.map_or_else(Vec::new, |plan| {
                         in_parameters(&plan, &SecretTexts::default(), |name| input.get(name))

@@ -225,6 +225,11 @@ pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 impl Execution {
+    /// Returns the values that this re-run gives an item of one of its tasks, or else the whole task.
+    pub fn edits_of(&self, task: &str, item: Option<u32>) -> Option<&Object> {
+        self.task_input.get(&TaskPath::spell(task, item)).or_else(|| self.task_input.get(task))?.as_object()
+    }
+
     /// Returns the action whose rights and state apply: for the script or nested list of a step, that of its workflow.
     pub fn registered_action(&self) -> &str {
         let task = self.context.task().filter(|_| self.parent.is_some()).and_then(|link| link.task_name.as_deref());

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::execution::{TaskPath, TemplateFragment, UntrustedText};
+use model::execution::{TemplateFragment, UntrustedText};
 use model::origin::MarksByName;
 use model::{Action, Execution, ExecutionContext, Id, Object, OwnedPrincipal, PinnedRevisions};
 use serde_json::Value;
@@ -157,8 +157,7 @@ impl<'a> Task<'a> {
     /// Returns the values that a re-run gives this item, or else its whole task.
     pub(super) fn edits(&self) -> Option<&'a Object> {
         let item = self.context.task().and_then(|link| u32::try_from(*link.item_id.get()?).ok());
-        let input = &self.parent.task_input;
-        input.get(&TaskPath::spell(self.name, item)).or_else(|| input.get(self.name))?.as_object()
+        self.parent.edits_of(self.name, item)
     }
 
     /// Applies the edits of a re-run. They are checked again here, because an expression may name the task's action.

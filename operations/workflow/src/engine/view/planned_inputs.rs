@@ -12,7 +12,7 @@ use crate::orquesta::Env;
 #[derive(Debug)]
 pub enum Planned {
     /// The input of a task, or of one of its items. The script of a step has no registered action.
-    Input { action: String, input: Json },
+    Input { task: String, item: Option<u32>, action: String, input: Json },
     /// An item of a step that loops over hosts.
     Host(String),
 }
@@ -24,15 +24,15 @@ pub async fn planned(state: &dyn Reader, head: &WorkflowRow, now: Timestamp) -> 
     let mut found = Vec::new();
     for entry in state.outbox(head.id, MAX_PAGE).await?.iter().filter(|entry| is_order(&entry.launch)) {
         if let Effect::Launch(order) = loader.effect(&entry.launch).await? {
-            found.push(Planned::Input { action: order.action, input: order.input });
+            found.push(Planned::Input { task: order.task, item: order.item, action: order.action, input: order.input });
         }
     }
     let Some(mut conductor) = load_conductor(state, head).await? else { return Ok(found) };
     let keys = expr::FetchedKeys::default();
     let requests = budget::wait::compute(|| conductor.items_under_way(Env { keys: &keys, now })).await;
-    for request in requests {
+    for (task, request) in requests {
         let Value::String(action) = request.action else { continue };
-        found.push(Planned::Input { action, input: request.input });
+        found.push(Planned::Input { task: task.to_string(), item: request.item, action, input: request.input });
     }
     for staged in conductor.state().staged.values() {
         let Some(step) = conductor.step(&staged.id) else { continue };

@@ -95,15 +95,16 @@ impl Conductor {
     }
 
     /// Returns the requests of all items of the loops that have begun. A loop that can't be evaluated is left out.
-    pub fn items_under_way(&mut self, env: Env<'_>) -> Vec<ActionRequest> {
+    pub fn items_under_way(&mut self, env: Env<'_>) -> Vec<(Arc<str>, ActionRequest)> {
         let program = self.program.clone();
         let begun = self.state.current_staged().filter(|(_, staged)| staged.items.is_some());
         let begun = Vec::from_iter(begun.map(|(number, staged)| (*number, staged.id.clone())));
         let items = |(number, id): (u64, Arc<str>)| {
             let task = program.definition.tasks.get(&*id)?;
-            self.evaluate_items(number, task, task.with.as_ref()?, env).ok()
+            let rendered = self.evaluate_items(number, task, task.with.as_ref()?, env).ok()?;
+            Some(rendered.actions.into_iter().map(move |request| (id.clone(), request)))
         };
-        begun.into_iter().filter_map(items).flat_map(|rendered| rendered.actions).collect()
+        begun.into_iter().filter_map(items).flatten().collect()
     }
 
     fn request(&mut self, number: u64, env: Env<'_>) -> Result<Option<TaskRequest>> {
