@@ -222,6 +222,15 @@ pub enum Requester {
 }
 
 impl Requester {
+    /// Returns `true` for a request with the token of `squall env`, which has all rights although its user has no such
+    /// roles. The name alone proves nothing, because a person may have it too.
+    pub(crate) async fn is_from_node_host(&self, services: &Services, user: Option<&str>) -> Result<bool> {
+        let name = super::action_token::OPERATOR;
+        Ok(matches!(self, Self::Administrator)
+            && user == Some(name)
+            && is_limited(services, Principal::User(name)).await?)
+    }
+
     /// Returns the user, if roles limit the request.
     pub(crate) fn user(&self) -> Option<&str> {
         match self {

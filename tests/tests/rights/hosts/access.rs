@@ -1,8 +1,9 @@
 //! Rights on hosts.
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use reqwest::Method;
 use serde_json::json;
+use test_support::TEST_TIMEOUT;
 
 use super::Fleet;
 use crate::rights::{assert_has, fixed, one_task};
@@ -93,5 +94,36 @@ async fn a_team_has_hosts_for_its_actions_but_not_for_its_members() -> Result<()
     assert_eq!((&host["maintenance"]["reason"], &host["can_maintain"]), (&json!("audit"), &json!(false)));
     fleet.st2("host maintenance web1 --end")?;
     as_ana("host maintenance web1 --reason disk")?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn token_of_the_nodes_host_may_use_every_host_but_a_user_of_its_name_may_not() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let step = json!({"name": "mark", "for_each": "{{ hosts }}", "host": "{{ item }}", "run": fleet.mark()});
+    fleet.steps("roll", json!({"parameters": {"hosts": {"type": "array", "format": "host"}}, "steps": [step]}))?;
+    fleet.st2("pack install ./ops")?;
+    let variables = fleet.squall("env --data-dir data")?;
+    let token = variables.lines().find_map(|line| line.split_once("ST2_AUTH_TOKEN=")).context("a token")?.1;
+    let mut local = fleet.admin.clone();
+    local.token = token.trim_matches(['\'', '"', ';']).to_owned();
+
+    fleet.remote(&local, "group:web").await?;
+    assert_eq!(fleet.reached(), "123");
+    let mut id = local.run("ops.roll", json!({"hosts": ["host:web1", "host:web3"]})).await?;
+    for _ in ["run", "re-run"] {
+        let ended = local.finished(&id, TEST_TIMEOUT).await;
+        assert_eq!((ended["status"].as_str(), &*fleet.reached()), (Some("succeeded"), "13"), "{ended}");
+        if ended["context"]["re-run"].is_null() {
+            let again = local.post(&format!("/v1/executions/{id}/re_run"), &json!({})).await?;
+            id = again["id"].as_str().context("an id")?.to_owned();
+        }
+    }
+
+    fleet.node.set_users(&["st2admin", "operator"])?;
+    fleet.admin.post("/v1/rbac/shares/ops.roll", &json!({"user": "operator"})).await?;
+    let person = e2e::Api::login(&fleet.node.base, "operator", fleet.node.password()).await?;
+    assert_has(fleet.outcome(&person, "ops.roll", json!({"hosts": ["host:web1"]})).await?, "host_use");
+    assert_eq!(fleet.reached(), "");
     Ok(())
 }

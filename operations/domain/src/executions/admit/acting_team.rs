@@ -44,11 +44,7 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
         return Ok(());
     }
     let user = OwnedPrincipal::from(request.requester(services));
-    let writers = match &request.source {
-        ParameterSource::Caller => vec![user.clone()],
-        ParameterSource::Authors(authors) => authors.clone(),
-    };
-    for writer in writers {
+    for writer in request.writers(services) {
         let (principal, action) = (writer.as_principal(), request.action.clone());
         let is_restricted = match team {
             Some(team) => principal != team.principal() && !rights.can_modify(principal, &action).await?,

@@ -60,6 +60,7 @@ impl Call {
             require_execute(services, Principal::parse(user), &self.action).await?;
         }
         Ok(ExecutionRequest {
+            is_from_node_host: self.requester.is_from_node_host(services, self.context.user.as_deref()).await?,
             action: self.action,
             parameters: self.parameters,
             context: self.context,

@@ -106,11 +106,13 @@ impl Rerun<'_> {
         }
         // A route checks permissions on actions, but not the limits of teams.
         let caller = if matches!(requester, Requester::Route) { context.user.as_deref() } else { requester.user() };
+        let is_from_node_host = requester.is_from_node_host(services, context.user.as_deref()).await?;
         let requester = requester.user();
         if let Some(user) = requester {
             rights::require_execute(services, Principal::parse(user), &original.action).await?;
         }
         let mut request = inherit(services, original).await?;
+        request.is_from_node_host = is_from_node_host;
         check_rerun(services, context.user.as_deref(), &request.parameters, &parameters).await?;
         let changed = edits::changed_names(&request.parameters, &parameters);
         let mut is_borrowed = false;

@@ -58,6 +58,8 @@ pub(crate) struct ExecutionRequest {
     pub unchanged: BTreeSet<String>,
     /// Set for a re-run by the user whose choices the original has recorded.
     pub is_own_rerun: bool,
+    /// Set for a request with the token of `squall env`, which no roles limit.
+    pub is_from_node_host: bool,
     /// Name of the team whose rule or workflow asks for the work.
     pub requesting_team: Option<String>,
     /// For a task: parameters that its definition sets to a constant empty list or null.
@@ -126,6 +128,15 @@ impl ExecutionRequest {
     /// Returns the user or team that asks for the work.
     pub fn requester<'a>(&'a self, services: &'a Services) -> Principal<'a> {
         self.requesting_team().or(self.context.requester()).unwrap_or(services.system_user())
+    }
+
+    /// Returns those whose roles limit what the parameters may say.
+    pub fn writers(&self, services: &Services) -> Vec<OwnedPrincipal> {
+        match &self.source {
+            ParameterSource::Caller if self.is_from_node_host => Vec::new(),
+            ParameterSource::Caller => vec![self.requester(services).into()],
+            ParameterSource::Authors(authors) => authors.clone(),
+        }
     }
 
     /// Returns `true` if a token with limited permissions has written the parameters.

@@ -27,7 +27,7 @@ use self::lending::RefusedList;
 pub use self::logins::PermittedHosts;
 use self::resolver::{Choosers, Resolver};
 pub(crate) use self::review::{reselect, state};
-use super::{ExecutionRequest, Origin, ParameterSource};
+use super::{ExecutionRequest, Origin};
 use crate::executions::basis::written_hosts::{WrittenHosts, WrittenList};
 use crate::executions::record::hosts::set_selection;
 use crate::executions::record::secrets::ExecutionSecrets;
@@ -51,10 +51,7 @@ impl HostRequest {
     /// Returns `None` if the request has nothing to do with hosts.
     pub fn new(services: &Services, plan: &Plan, request: &ExecutionRequest) -> Option<Self> {
         (!plan.host_parameters.is_empty() || request.selection.is_some()).then(|| Self {
-            writers: match &request.source {
-                ParameterSource::Caller => vec![request.requester(services).into()],
-                ParameterSource::Authors(authors) => authors.clone(),
-            },
+            writers: request.writers(services),
             former: request.selection.clone(),
             is_retry: request.origin == Origin::Retry,
             settings: request.settings.clone(),
