@@ -48,7 +48,9 @@ fn check(world: &World, run: &Work, works: &[&Work], table: &Value) -> Result<()
     let counted =
         table["counts"].as_object().into_iter().flatten().filter_map(|(_, count)| count.as_u64()).sum::<u64>();
     require!(counted == rows.len() as u64, "table-is-true", "{run} miscounts its rows: {table}");
-    for (at, column) in each(&table["columns"]).enumerate().filter(|(_, column)| column["path"] != SECRET_STEP) {
+    // The model doesn't follow secret scripts.
+    let is_secret = |column: &Value| column["name"] == SECRET_STEP;
+    for (at, column) in each(&table["columns"]).enumerate().filter(|(_, column)| !is_secret(column)) {
         for cell in rows.iter().map(|row| &row["cells"][at]).chain([&column["once"]]) {
             let id = cell["execution"].as_str().and_then(|id| id.parse::<Id>().ok());
             let shown = works.iter().find(|work| Some(work.id) == id);

@@ -129,6 +129,10 @@ pub fn generate(seed: u64) -> Scenario {
     if scenario.hosts && !scenario.files {
         scenario.host_runner = dice.one_of(&[HostRunner::Command, HostRunner::Reboot, HostRunner::Copy]);
     }
+    // Only workflows that are written as steps get the script.
+    for workflow in scenario.workflows.values_mut() {
+        workflow.secret_script = dice.chance(30);
+    }
     scenario
 }
 

@@ -77,7 +77,7 @@ pub struct Workflow {
     pub timeout: Option<u64>,
     /// Its `cleanup_timeout` is [`CLEANUP_SECONDS`] instead of an hour.
     pub short_cleanup: bool,
-    /// As a list of steps, it begins with [`SECRET_STEP`], whose output its actions get. Only saved scenarios have this.
+    /// As a list of steps, it begins with [`SECRET_STEP`], whose output its actions get.
     pub secret_script: bool,
     /// By name.
     pub tasks: BTreeMap<String, Task>,

@@ -44,7 +44,7 @@ fn install(fleet: &Fleet, smtp: &SmtpServer) -> Result<()> {
 }
 
 /// Returns the answer of one of the tools of `st2 mcp`.
-fn call_tool(fleet: &Fleet, tool: &str, id: &str) -> Result<Value> {
+pub(super) fn call_tool(fleet: &Fleet, tool: &str, id: &str) -> Result<Value> {
     let mut command = fleet.admin.st2(fleet.dir.path());
     let mut server = command.arg("mcp").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
     let mut input = server.stdin.take().context("stdin")?;

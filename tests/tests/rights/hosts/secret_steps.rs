@@ -7,11 +7,13 @@ use anyhow::{Context, Result};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use e2e::eventually;
+use e2e::smtp::SmtpServer;
 use reqwest::Method;
 use serde_json::{Value, json};
 use test_support::TEST_TIMEOUT;
 
 use super::Fleet;
+use super::outcomes::call_tool;
 use crate::rights::{assert_has, one_task};
 
 const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
@@ -132,7 +134,10 @@ impl Fleet {
 #[tokio::test(flavor = "multi_thread")]
 async fn key_of_a_certificate_reaches_two_hosts_and_is_nowhere_in_plaintext() -> Result<()> {
     let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
     fleet.write("ops/actions/certificate.yaml", CERTIFICATE)?;
+    let route = json!({"name": "oncall", "events": ["failed", "approval"], "mail": smtp.route("ops@example.test")});
+    fleet.write("ops/routes/oncall.yaml", route)?;
     fleet.st2("pack install ./ops")?;
     let warnings = fleet.share("ops.certificate").await?;
     assert_has(&warnings, "whoever started it: the uploads for parameter extra; cert.pem from step sign.");
@@ -194,7 +199,23 @@ async fn key_of_a_certificate_reaches_two_hosts_and_is_nowhere_in_plaintext() ->
         let chunk = tokio::time::timeout(TEST_TIMEOUT, stream.chunk()).await??.context("the stream has ended")?;
         events += &String::from_utf8_lossy(&chunk);
     }
-    for (place, text) in [("stream", events), ("API", fleet.everything_shown().await?), ("log", fleet.node.log())] {
+    let mut mails = String::new();
+    for subject in ["Install with ********?", "Failed: ops.certificate"] {
+        let mail = smtp.wait_for(subject).await;
+        mails += &format!("{}\n{}\n", mail.subject, mail.text);
+    }
+    assert_has(&mails, "Exit code 3");
+    let mut answers = String::new();
+    for id in [&first, id_of(&rerun), id_of(&script)] {
+        for tool in ["explain_execution", "read_output"] {
+            answers += &call_tool(&fleet, tool, id)?.to_string();
+        }
+    }
+    assert_has(&answers, "Exit code 3");
+    assert_has(&answers, "put: [web1] ********");
+    let shown = fleet.everything_shown().await?;
+    let log = fleet.node.log();
+    for (place, text) in [("stream", events), ("API", shown), ("log", log), ("mail", mails), ("MCP server", answers)] {
         assert!(!secrets.are_in(text.as_bytes()), "the {place} has a secret: {text}");
     }
     let check = fleet.latest_execution("ops.certificate/check").await?;
