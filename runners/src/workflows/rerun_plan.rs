@@ -124,21 +124,25 @@ impl Workflows {
             return Ok(parts);
         }
         let before = budget::Budget::mark();
-        let cleaning_lists = Box::pin(self.lists_with_cleanup(rerun.original)).await?;
+        let cleanups = Box::pin(self.cleanups(rerun)).await?;
         before.refund();
         // A later re-run may have completed further hosts.
         let run = if rerun.is_failed_only { self.head_behind(rerun.original).await?.execution } else { rerun.original };
         for (place, child) in self.children(run).await? {
             let mut part = rerun.within(&place, child.id);
+            if cleanups.starting_anew.contains(&place.0) {
+                part =
+                    Rerun { tasks: Vec::new(), reset: Vec::new(), restarts: Vec::new(), is_failed_only: false, ..part };
+            }
             if child.is_orquesta && !part.tasks.is_empty() {
                 // An item that was named starts where it was told to, unless its cleanup has run.
                 if place.2.is_some() && rerun.paths().any(|path| path.task == place.0 && path.item.is_none()) {
                     part.tasks = starting_points(&self.task_instances(child.id).await?, &part);
                 }
-                if cleaning_lists.contains(&place.0) {
+                if cleanups.lists.contains(&place.0) {
                     part = Box::pin(self.restart_after_cleanup(part)).await?;
                 }
-            } else if rerun.is_failed_only && child.has_hosts && !child.has_succeeded {
+            } else if part.is_failed_only && child.has_hosts && !child.has_succeeded {
                 part.tasks.clear();
             } else if child.is_orquesta && !part.input.is_empty() {
                 // It starts from its beginning, with the edits.

@@ -58,7 +58,7 @@ struct Expired {
     /// `None` if the execution can't be read. Its keys say that it has completed long enough ago.
     started: Option<Timestamp>,
     blob: Option<Id>,
-    /// It keeps hosts locked, or is a child of an execution that stays.
+    /// It keeps hosts locked, a re-run continues it, or it is a child of an execution that stays.
     is_needed: bool,
     /// Its workflow can't be removed now.
     is_stuck: bool,
@@ -81,7 +81,7 @@ impl Collector {
         Ok(deleted)
     }
 
-    /// Returns how many executions were deleted, and how many are stuck. The tasks of `parents` stay.
+    /// Returns how many executions were deleted, and how many are stuck. `parents` stay, and so do their tasks.
     async fn executions_of(
         &self,
         finished: &Query,
@@ -144,7 +144,9 @@ impl Collector {
                 let blob =
                     execution.as_ref().and_then(|execution| execution.result.as_ref()).and_then(ResultValue::blob);
                 let is_needed = execution.as_ref().is_some_and(|execution| {
-                    !execution.permits.is_empty() || execution.parent.is_some_and(|id| parents.contains(&id))
+                    !execution.permits.is_empty()
+                        || parents.contains(&execution.id)
+                        || execution.parent.is_some_and(|id| parents.contains(&id))
                 });
                 let workflow = execution.filter(|execution| execution.action_is_workflow && !is_needed);
                 expired.push(Expired { id: document.id, started, blob, is_needed, is_stuck: workflow.is_some() });

@@ -33,6 +33,15 @@ pub(in crate::workflows) struct Rollback {
     pub restart_point: String,
 }
 
+/// The tasks of a workflow that a re-run treats differently because of a cleanup.
+#[derive(Debug, Default)]
+pub(in crate::workflows) struct Cleanups {
+    /// The nested lists that have a cleanup.
+    pub lists: BTreeSet<String>,
+    /// The cleanup tasks that follow the work which the re-run repeats. Their earlier successes don't cover that work.
+    pub starting_anew: BTreeSet<String>,
+}
+
 /// The possible changes of some executions.
 #[derive(Debug, Default)]
 struct Changes {
@@ -106,13 +115,12 @@ impl Workflows {
         })
     }
 
-    /// Returns the names of a workflow's nested lists that have a cleanup.
-    pub(in crate::workflows) async fn lists_with_cleanup(
-        &self,
-        execution: Id,
-    ) -> Result<BTreeSet<String>, HandoffError> {
-        let Some((_, conductor)) = self.conductor_behind(execution).await? else { return Ok(BTreeSet::new()) };
-        Ok(conductor.program().definition.lists_with_cleanup().cloned().collect())
+    pub(in crate::workflows) async fn cleanups(&self, rerun: &Rerun) -> Result<Cleanups, HandoffError> {
+        let Some((_, conductor)) = self.conductor_behind(rerun.original).await? else { return Ok(Cleanups::default()) };
+        Ok(Cleanups {
+            lists: conductor.program().definition.lists_with_cleanup().cloned().collect(),
+            starting_anew: conductor.tasks_starting_anew(rerun.paths().map(|path| path.task)),
+        })
     }
 
     /// Makes the re-run of a nested list begin at its first step if it would repeat a main step after the list's cleanup.

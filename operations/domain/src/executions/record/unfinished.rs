@@ -8,6 +8,7 @@
 //! | [its pack's revision](workflows) | a workflow | it completes |
 //! | [its record](finished) | an execution | everything that follows its completion is done |
 //! | [the records of its tasks](needing_tasks) | an execution | it and all workflows above it are old enough to be deleted |
+//! | [the runs that it continues](needing_tasks) | a re-run from tasks | it completes |
 //! | [its trigger instance](crate::executions::run::rule_keys::awaited_events) | an event in a window or a queue | it fires or is dropped |
 
 use std::collections::HashSet;
@@ -81,8 +82,9 @@ pub async fn needing_permits(services: &Services, executions: &[Id]) -> Result<H
     Ok(found)
 }
 
-/// Returns the executions whose tasks must be kept, and all workflows below them. These are the executions that had
-/// started but not ended at `before`, and those that hold hosts. Re-runs and renewed approvals depend on their tasks.
+/// Returns the executions that must be kept with their tasks, and all workflows below them. These are the executions that
+/// had started but not ended at `before`, those that hold hosts, and those that an unfinished re-run continues. Re-runs and
+/// renewed approvals depend on their tasks.
 pub async fn needing_tasks(services: &Services, before: Timestamp) -> Result<HashSet<Id>, StoreError> {
     let mut unvisited = Vec::new();
     for status in Status::ALL {
@@ -96,7 +98,30 @@ pub async fn needing_tasks(services: &Services, before: Timestamp) -> Result<Has
     let locks =
         services.store.find_all::<Permit>(&Query::filter(Condition::Prefix("key", LOCK_KEY_PREFIX.to_owned()))).await?;
     unvisited.extend(HashSet::<Id>::from_iter(locks.iter().map(|permit| permit.execution)));
+    unvisited.extend(continued_runs(services).await?);
     with_workflows_below(services, unvisited).await
+}
+
+/// Returns all earlier runs of the workflows that unfinished re-runs continue. A re-run relies on their approvals, and its
+/// cleanup returns to the hosts that they have used.
+async fn continued_runs(services: &Services) -> Result<HashSet<Id>, StoreError> {
+    let mut unvisited = Vec::new();
+    for status in statuses() {
+        let outermost = Query::eq("status", status).and(is_workflow()).and(Condition::Absent("parent"));
+        let outermost = outermost.order(Order::Asc("start_timestamp"));
+        unvisited.extend(services.store.ids(Execution::COLLECTION, &outermost).await?);
+    }
+    let mut found = HashSet::new();
+    let before = budget::Budget::mark();
+    while !unvisited.is_empty() {
+        let runs = Query::filter(Condition::IdIn(unvisited.split_off(unvisited.len().saturating_sub(PAGE_SIZE))));
+        let mut after = None;
+        while let Some(page) = services.store.next_page::<Execution>(runs.clone(), &mut after).await? {
+            unvisited.extend(page.into_iter().filter_map(|run| run.continued()).filter(|id| found.insert(*id)));
+            before.refund();
+        }
+    }
+    Ok(found)
 }
 
 /// Returns these executions, and the workflows at any depth below them.

@@ -119,6 +119,13 @@ impl Conductor {
         self.program.graph.get(self.program.graph.node_of(task)?).section
     }
 
+    /// Returns the cleanup tasks that start from their beginning after a re-run from these tasks, even if it names them.
+    pub fn tasks_starting_anew<'a>(&self, named: impl Iterator<Item = &'a str>) -> BTreeSet<String> {
+        let reopened = named.map(|task| self.section_of(task)).min().flatten();
+        let tasks = self.program.definition.tasks.keys();
+        tasks.filter(|task| self.section_of(task) > reopened).map(ToString::to_string).collect()
+    }
+
     /// Returns to the main tasks or to a section for a re-run. Later sections will run anew.
     pub(super) fn reopen(&mut self, section: Option<CleanupSection>) {
         let mut sections = std::mem::take(&mut self.state.cleanup.sections);
