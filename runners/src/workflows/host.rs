@@ -238,7 +238,7 @@ impl NodeHost {
     /// Puts what an execution's status asks of its workflow into the inbox, for the loop of an engine. Applying it here,
     /// within a step of the parent, would take a further piece of the stack for each level of nesting.
     async fn store_control_request(&self, execution: &Execution) -> Result<(), DomainError> {
-        let request = control_request(&*self.state, execution, self.services.now()).await.map_err(domain_error)?;
+        let request = control_request(&self.services, &*self.state, execution).await?;
         let Some((workflow, message)) = request else { return Ok(()) };
         self.state.deliver(workflow, &message).await.map(drop).map_err(domain_error)
     }

@@ -129,7 +129,7 @@ impl domain::executions::run::workflows::WorkflowService for Workflows {
     }
 
     async fn on_control_request(&self, execution: &Versioned<Execution>) -> Result<(), DomainError> {
-        let request = control_request(&*self.state, execution, self.services.now()).await.map_err(domain_error)?;
+        let request = control_request(&self.services, &*self.state, execution).await?;
         let Some((workflow, message)) = request else { return Ok(()) };
         self.deliver(workflow, message).await
     }

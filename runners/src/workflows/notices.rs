@@ -14,6 +14,7 @@ use store::{Condition, Query, StoreExt};
 use workflow::engine::{NestedWorkflow, message};
 use workflow_state::{Message, WorkflowState};
 
+use super::control::is_halted_by_policy;
 use super::{domain_error, obstacle, workflow_of};
 
 /// Maximum number of nested workflows whose results a timer waits for.
@@ -43,9 +44,7 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
     }
     if task.status == Status::Canceled {
         Box::pin(failure::pass_to_workflow(services, task)).await?;
-        if Box::pin(is_stopped_by_timeout(services, task)).await? {
-            notices.push(message::timeout_cancel(task.id, now));
-        }
+        notices.extend(Box::pin(cancellation_of_list(services, task)).await?);
         // The status of a task that hasn't started names the policy itself.
         if let Some(HiddenFailure { policy: Some(policy), .. }) = task.hidden_failure.as_deref() {
             let reason = format!("Canceled by policy {policy}, in a nested workflow.");
@@ -57,12 +56,17 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
     Ok(notices)
 }
 
-/// Returns `true` for a step that was canceled before its start, because its nested list has timed out. The list may hear of
-/// that step before it hears of the timeout, and would then skip `on_failure`.
-async fn is_stopped_by_timeout(services: &Services, task: &Execution) -> Result<bool> {
-    let Some(parent) = task.parent.filter(|_| task.attempt == 0) else { return Ok(false) };
+/// Returns the cancellation of a canceled step's nested list, if a timeout or a policy has caused it. The list may hear of
+/// that step before it hears of the cause, and would then skip `on_failure`.
+async fn cancellation_of_list(services: &Services, step: &Execution) -> Result<Option<Message>> {
+    let Some(parent) = step.parent else { return Ok(None) };
     let list = services.store.read::<Execution>(parent).await?;
-    Ok(list.is_some_and(|list| list.cancel_mode == CancelMode::Timeout && list.registered_action() != list.action))
+    let Some(list) = list.filter(|list| list.registered_action() != list.action) else { return Ok(None) };
+    if list.cancel_mode == CancelMode::Timeout && step.attempt == 0 {
+        return Ok(Some(message::timeout_cancel(step.id, services.now())));
+    }
+    let is_halted = !step.is_cleanup_task() && is_halted_by_policy(services, &list).await?;
+    Ok(is_halted.then(|| message::policy_cancel(step.id, services.now())))
 }
 
 /// Returns the message that tells a workflow of the status of its child execution.

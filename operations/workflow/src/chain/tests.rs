@@ -61,7 +61,13 @@ impl Bench {
     }
 
     fn control(&mut self, operation: ControlOperation) {
-        self.take(MessageBody::Control { operation, is_explicit: true, is_forced: false, is_timeout: false });
+        self.take(MessageBody::Control {
+            operation,
+            is_explicit: true,
+            is_forced: false,
+            is_timeout: false,
+            is_by_policy: false,
+        });
     }
 
     fn names(&self) -> Vec<&str> {
@@ -302,6 +308,7 @@ fn oversized_chain_state_fails_with_reason_only() {
             is_explicit: true,
             is_forced: false,
             is_timeout: false,
+            is_by_policy: false,
         },
         "too large",
         NOW,

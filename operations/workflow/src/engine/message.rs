@@ -58,6 +58,9 @@ pub enum MessageBody {
         /// Set for a cancellation that a timeout of a workflow above has caused.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_timeout: bool,
+        /// Set for the cancellation of a nested list whose file a policy has halted.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_by_policy: bool,
     },
     /// Re-runs the workflow for a new execution.
     Rerun {
@@ -220,28 +223,45 @@ pub(super) fn cleanup_waits(at: Timestamp) -> Message {
 
 /// Pauses, resumes or cancels a workflow. `request` must differ for each control request.
 pub fn control(request: Id, operation: ControlOperation, at: Timestamp) -> Message {
-    let body = MessageBody::Control { operation, is_explicit: false, is_forced: false, is_timeout: false };
+    let body = MessageBody::Control {
+        operation,
+        is_explicit: false,
+        is_forced: false,
+        is_timeout: false,
+        is_by_policy: false,
+    };
     message(request, 1, "wish", &body, at)
 }
 
 /// Pauses a workflow until it is resumed, even if it is paused for another reason already.
 pub fn explicit_pause(request: Id, at: Timestamp) -> Message {
     let operation = ControlOperation::Pause;
-    let body = MessageBody::Control { operation, is_explicit: true, is_forced: false, is_timeout: false };
+    let body =
+        MessageBody::Control { operation, is_explicit: true, is_forced: false, is_timeout: false, is_by_policy: false };
     message(request, 1, "wish", &body, at)
 }
 
 /// Cancels a workflow together with its cleanup tasks.
 pub fn forced_cancel(request: Id, at: Timestamp) -> Message {
     let operation = ControlOperation::Cancel;
-    let body = MessageBody::Control { operation, is_explicit: false, is_forced: true, is_timeout: false };
+    let body =
+        MessageBody::Control { operation, is_explicit: false, is_forced: true, is_timeout: false, is_by_policy: false };
+    message(request, 1, "wish", &body, at)
+}
+
+/// Cancels a nested list because a policy has canceled another part of its file.
+pub fn policy_cancel(request: Id, at: Timestamp) -> Message {
+    let operation = ControlOperation::Cancel;
+    let body =
+        MessageBody::Control { operation, is_explicit: false, is_forced: false, is_timeout: false, is_by_policy: true };
     message(request, 1, "wish", &body, at)
 }
 
 /// Cancels a workflow because a workflow above it, or one of that workflow's tasks, has timed out.
 pub fn timeout_cancel(request: Id, at: Timestamp) -> Message {
     let operation = ControlOperation::Cancel;
-    let body = MessageBody::Control { operation, is_explicit: false, is_forced: false, is_timeout: true };
+    let body =
+        MessageBody::Control { operation, is_explicit: false, is_forced: false, is_timeout: true, is_by_policy: false };
     message(request, 1, "wish", &body, at)
 }
 

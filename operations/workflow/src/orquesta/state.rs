@@ -53,7 +53,8 @@ pub struct Cleanup {
     pub sections: Vec<SectionRun>,
     /// Set once the workflow's execution is being canceled.
     pub is_canceled: bool,
-    /// Set once a policy has canceled a main task. No person knows of that, so it counts as a failure.
+    /// Set once a policy has canceled a main task, or has halted a nested list's file. No person knows of that, so it counts as
+    /// a failure.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_canceled_by_policy: bool,
     /// Set for a nested list once a timeout around it has canceled its main steps.

@@ -93,6 +93,16 @@ async fn timeout_runs_on_failure_but_a_cancellation_only_finally() {
 }
 
 #[tokio::test]
+async fn item_that_a_policy_stops_through_its_file_runs_on_failure() {
+    let mut item = drained_item().await;
+    item.send(message::policy_cancel).await;
+    item.set("upgrade", Canceled).await;
+    assert_eq!(item.order("undo").input.value()["env"]["WHY"], "canceled");
+    item.set("undo enable tell", Succeeded).await;
+    assert_eq!(item.status(), Canceled);
+}
+
+#[tokio::test]
 async fn failure_is_tolerated_only_if_the_cleanup_has_succeeded() {
     let cleaned = cleaned_failure().await;
     let unclean = failed_finally().await;

@@ -176,8 +176,13 @@ impl Player {
 
     fn request(&mut self, request: &Request) {
         let source = Id::of_content(b"request");
-        let control =
-            |operation| MessageBody::Control { operation, is_explicit: true, is_forced: false, is_timeout: false };
+        let control = |operation| MessageBody::Control {
+            operation,
+            is_explicit: true,
+            is_forced: false,
+            is_timeout: false,
+            is_by_policy: false,
+        };
         match request.op.as_str() {
             "pause" => self.send(source, control(ControlOperation::Pause)),
             "resume" => self.send(source, control(ControlOperation::Resume)),
@@ -365,6 +370,7 @@ fn inquiry_that_waits_after_a_cancellation_is_canceled() {
         is_explicit: true,
         is_forced: false,
         is_timeout: false,
+        is_by_policy: false,
     };
     player.instance.handle_message(Id::of_content(b"request"), cancel, env);
     player.instance.effects.take();

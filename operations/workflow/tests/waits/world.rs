@@ -186,7 +186,13 @@ impl World {
         };
         self.send(
             Id::of_content(b"request"),
-            MessageBody::Control { operation, is_explicit: true, is_forced: false, is_timeout: false },
+            MessageBody::Control {
+                operation,
+                is_explicit: true,
+                is_forced: false,
+                is_timeout: false,
+                is_by_policy: false,
+            },
         );
     }
 

@@ -72,8 +72,11 @@ pub fn on_completion(world: &World, work: &Work) -> Result<()> {
             Status::Failed => {
                 runs(Cleanup::Finally).filter(|task| task.status == Status::Succeeded).count() == final_tasks
             }
-            Status::Canceled if work.action == LIST => tasks_of(world, work)
-                .any(|task| world.cleanup_of(task).is_none() && task.cancel_mode == CancelMode::Timeout),
+            Status::Canceled if work.action == LIST => {
+                is_stopped_by_policy(world, work)
+                    || tasks_of(world, work)
+                        .any(|task| world.cleanup_of(task).is_none() && task.cancel_mode == CancelMode::Timeout)
+            }
             Status::Canceled => {
                 completion::was_halted_by_policy(world, work)
                     && runs(Cleanup::Finally).all(|task| task.status != Status::Canceled)
@@ -84,6 +87,17 @@ pub fn on_completion(world: &World, work: &Work) -> Result<()> {
         require_completed(world, work, workflow, Cleanup::OnFailure)?;
     }
     require_completed(world, work, workflow, Cleanup::Finally)
+}
+
+/// Returns `true` if nothing but a policy can have canceled an item, in its own steps or in those of another item.
+fn is_stopped_by_policy(world: &World, list: &Work) -> bool {
+    let root = world.root(list);
+    let is_halting = |step: &Work| {
+        step.status == Status::Canceled && world.may_be_canceled_by_policy(step) && !world.is_in_cleanup(step)
+    };
+    completion::was_halted_by_policy(world, root)
+        && world.downwards(root).all(|other| other.cancel_mode != CancelMode::Timeout)
+        && world.downwards(root).any(is_halting)
 }
 
 /// Checks that each task of a section has succeeded, unless one of them has failed by itself.

@@ -175,9 +175,12 @@ impl WorkflowInstance for OrquestaInstance {
             MessageBody::Refused { reason, .. } => self.take_refusal(source, &reason, env.now),
             MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false, .. }
                 if self.status().is_held() => {}
-            MessageBody::Control { operation, is_forced, is_timeout, .. } => {
+            MessageBody::Control { operation, is_forced, is_timeout, is_by_policy, .. } => {
                 if is_timeout {
                     self.conductor.record_timeout_cancellation();
+                }
+                if is_by_policy {
+                    self.conductor.record_halt_by_policy();
                 }
                 self.handle_control_request(operation, is_forced, env);
             }

@@ -35,6 +35,11 @@ impl Conductor {
     pub fn record_policy_cancellation(&mut self, task: &str, route: u32, policy: &str, reason: &str) {
         let entry = ErrorEntry::new(reason).of_task(&task.into(), Some(route));
         self.log(ErrorEntry { data: Some(json!({ "policy": policy })), ..entry });
+        self.record_halt_by_policy();
+    }
+
+    /// Records that a policy is the reason for a cancellation, so that `on_failure` runs.
+    pub fn record_halt_by_policy(&mut self) {
         self.state.cleanup.is_canceled_by_policy |= self.is_cleanup_pending() && self.section().is_none();
     }
 
