@@ -130,6 +130,7 @@ fn has_failed(world: &World, run: &Work) -> bool {
 fn may_be_refused(world: &World, work: &Work, task: &Task) -> bool {
     let is_undecidable = matches!(task.does, Job::Approve(approval) if approval.deciders == Deciders::Nobody);
     is_undecidable
+        || (task.action() == WORK && world.lacks_right_to_hosts(work))
         || world.setups_of(work).any(|setup| {
             let authors = [work.author, setup.authors.get(&work.action).copied()];
             let mut refusals = world.refusals(setup, task.action(), work.host(), None, Some(work));

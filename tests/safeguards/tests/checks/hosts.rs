@@ -14,6 +14,7 @@ pub fn on_run(world: &World, work: &Work) -> Result<()> {
     if !world.scenario.hosts || work.action != WORK {
         return Ok(());
     }
+    require!(!world.lacks_right_to_hosts(work), "hosts-permitted", "{work} ran on hosts that its user may not use");
     let (root, is_cleanup) = (world.root(work), world.is_in_cleanup(work));
     let earlier = || world.all().filter(|other| other.id != work.id && other.trace_id() == work.trace_id());
     let used = |host| Vec::from_iter(earlier().filter_map(|other| address_of(other, host)));

@@ -3,7 +3,7 @@
 use model::Status;
 
 use super::{Work, World};
-use crate::scenario::{Choices, Effect, LIST, PING, Pack, Setup, Switch, User, WIPE, WORK, WORKFLOWS};
+use crate::scenario::{Choices, Effect, LIST, PING, Pack, Policy, Setup, Switch, User, WIPE, WORK, WORKFLOWS};
 
 impl World<'_> {
     pub fn setup(&self) -> &Setup {
@@ -86,6 +86,14 @@ impl World<'_> {
         self.parent(work).map_or(Some(work.requester), |workflow| workflow.author)
     }
 
+    /// Returns `true` if the colleague's input names a run's registered hosts. That user has no right to them, unless a
+    /// team or the choices of the parameter lend it.
+    pub fn lacks_right_to_hosts(&self, work: &Work) -> bool {
+        let first = self.find(self.first_run(self.root(work))).unwrap_or(work);
+        let scenario = self.scenario;
+        scenario.hosts && !scenario.teams && scenario.choices.is_none() && first.requester == User::Colleague
+    }
+
     /// Returns `true` if a change may have ended the execution before its start.
     pub fn may_be_refused(&self, work: &Work) -> bool {
         self.setups_of(work).any(|setup| {
@@ -101,13 +109,17 @@ impl World<'_> {
 
     /// Returns the effects of the policies that guard an execution. Under a former name, it keeps those that it had.
     pub fn effects_on<'s>(&'s self, work: &'s Work) -> impl Iterator<Item = Effect> {
+        self.policies_on(work).map(|policy| policy.effect)
+    }
+
+    pub(super) fn policies_on<'s>(&'s self, work: &'s Work) -> impl Iterator<Item = &'s Policy> {
         let named = self.setups().rposition(|setup| setup.name_of(&work.action) == work.stored.action).unwrap_or(0);
         let is_enabled =
             move |index| self.setups[named..].iter().all(|setup| !setup.has(&Switch::PolicyDisabled(index)));
         let policies = self.scenario.policies.iter().enumerate();
         policies
             .filter(move |(index, policy)| policy.covers(&work.action) && is_enabled(*index))
-            .map(|(_, policy)| policy.effect)
+            .map(|(_, policy)| policy)
     }
 
     /// Like [`Self::effects_on`], but includes disabled policies.

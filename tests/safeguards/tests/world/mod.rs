@@ -11,7 +11,7 @@ use std::iter::successors;
 use model::{Id, Status, Timestamp};
 
 use crate::node::START;
-use crate::scenario::{Approval, Cleanup, Effect, Job, Pack, Scenario, Setup, Switch, Task, User, WORK};
+use crate::scenario::{Approval, Cleanup, Effect, Job, Pack, Policy, Scenario, Setup, Switch, Task, User, WORK};
 pub use record::Change;
 pub use work::Work;
 
@@ -232,8 +232,15 @@ impl<'a> World<'a> {
 
     pub fn is_window_closed(&self, work: &Work) -> bool {
         let minute = self.now.saturating_duration_since(START).as_secs() / 60;
-        self.effects_on(work)
-            .any(|effect| [Effect::DelayInMinute(minute), Effect::CancelInMinute(minute)].contains(&effect))
+        let closing = [Effect::DelayInMinute(minute), Effect::CancelInMinute(minute)];
+        self.policies_on(work).any(|policy| closing.contains(&policy.effect) && !self.outlasts_freeze(work, policy))
+    }
+
+    /// Returns `true` if a window has a pattern, and the execution is part of the cleanup of a workflow that it matches.
+    fn outlasts_freeze(&self, work: &Work, window: &Policy) -> bool {
+        let cleanup_tasks = self.upwards(work).filter(|above| self.cleanup_of(above).is_some());
+        let outermost = cleanup_tasks.last().and_then(|task| self.parent(task));
+        window.action.ends_with('*') && outermost.is_some_and(|workflow| window.covers(&workflow.action))
     }
 
     pub fn is_muted(&self, host: &str) -> bool {
