@@ -256,7 +256,7 @@ fn is_whole(faults: &[FaultRecord]) -> bool {
 }
 
 /// Causes the faults of a strike, heals them, and waits until the nodes have recovered. Heals what has begun
-/// also if one of them can't be caused.
+/// even if one of them can't be caused.
 async fn strike(
     installation: &mut dyn Installation,
     context: &RunContext,

@@ -1,4 +1,4 @@
-//! Each event that a webhook accepted runs the action of its rule once, also if the rule is new.
+//! Each event that a webhook accepted runs the action of its rule once, even if the rule is new.
 
 use std::collections::BTreeMap;
 

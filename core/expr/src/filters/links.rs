@@ -117,7 +117,7 @@ impl Links {
     }
 }
 
-/// Returns `true` if a word is an e-mail address, and `false` also if matching takes too long.
+/// Returns `true` if a word is an e-mail address. Returns `false` if matching takes too long.
 fn is_address(word: &str) -> bool {
     word.contains('@') && matches(1, word).unwrap_or(false)
 }

@@ -27,7 +27,7 @@ pub(super) fn register(env: &mut Environment<'_>) {
         let [count, fill] = bind(["slices", "fill_with"], args.0)?;
         filters::slice(state, value, required(count, "slices")?.try_into()?, not_none(fill))
     });
-    // An undefined value has no items, also if it is an error elsewhere.
+    // An undefined value has no items, even if it is an error elsewhere.
     env.add_filter("items", filters::items);
     env.add_test("divisibleby", |value: &Value, args: Args| {
         let [number] = bind(["num"], args.0)?;

@@ -18,7 +18,7 @@ pub struct OutputPosition {
     pub lines: u64,
 }
 
-/// Stores chunks of an attempt's output in order, then publishes them. `position` moves behind them, also if they can't
+/// Stores chunks of an attempt's output in order, then publishes them. `position` moves behind them, even if they can't
 /// be stored.
 ///
 /// The ids are derived from execution, attempt and sequence number, so storing a chunk again changes nothing.

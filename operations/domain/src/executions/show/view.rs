@@ -191,7 +191,7 @@ pub(super) async fn mask_of<'a>(
     Ok(ExecutionMask::new(services, execution, action, runner, hides_secrets))
 }
 
-/// Returns the stored result, also if it is a blob; null if there is none. Only its [encrypted parts](secret_results) are
+/// Returns the stored result, even if it is a blob; null if there is none. Only its [encrypted parts](secret_results) are
 /// masked.
 pub async fn shared_result(services: &Services, execution: &Execution) -> Result<Json> {
     match &execution.result {
