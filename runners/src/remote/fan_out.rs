@@ -90,7 +90,7 @@ pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask
     ending
 }
 
-async fn is_canceled_by_timeout(run: &Attempt<'_>) -> bool {
+pub(super) async fn is_canceled_by_timeout(run: &Attempt<'_>) -> bool {
     let current = Box::pin(run.services.store.read::<Execution>(run.execution.id)).await;
     current.ok().flatten().is_some_and(|execution| execution.cancel_mode == CancelMode::Timeout)
 }

@@ -10,9 +10,10 @@ use domain::executions::show::host_results::HostResults;
 use futures::{StreamExt, stream};
 use model::{JsonMap, OutputType, Status};
 use serde_json::Value;
+use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
-use super::fan_out::combine;
+use super::fan_out::{combine, is_canceled_by_timeout};
 use super::host_log::HostLog;
 use super::outcome::{CommandEnd, HostOutcome};
 use super::progress::Progress;
@@ -24,6 +25,8 @@ use crate::stop::StopReason;
 
 /// Keeps deadlines within the range of clocks.
 const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 86_400);
+/// The name of the limit that [`Operation::is_timed_out_from_above`] reports, in errors.
+pub const OUTER_TIMEOUT: &str = "the timeout of its step or workflow";
 
 pub struct Operation<'a> {
     pub run: &'a Attempt<'a>,
@@ -32,6 +35,7 @@ pub struct Operation<'a> {
     pub timeout: Duration,
     /// Cancelled when the execution is.
     pub canceled: CancellationToken,
+    is_canceled_by_timeout: OnceCell<bool>,
     hosts: Vec<Destination>,
     /// The results that a re-run on the failed hosts takes over.
     earlier: JsonMap,
@@ -52,7 +56,22 @@ impl<'a> Operation<'a> {
         let record = HostRecord::durable(run, &hosts, Content::default())?;
         run.live.continue_stored();
         let timeout = Duration::from_secs(seconds).min(MAX_TIMEOUT);
-        Ok(Self { run, record, timeout, canceled: CancellationToken::new(), hosts, earlier })
+        Ok(Self {
+            run,
+            record,
+            timeout,
+            canceled: CancellationToken::new(),
+            is_canceled_by_timeout: OnceCell::new(),
+            hosts,
+            earlier,
+        })
+    }
+
+    /// Returns `true` if the timeout of a step or a workflow has canceled the execution. A host then ends as it does at
+    /// [`Self::timeout`]. A step's time begins first, so its timeout passes first even if both are equal.
+    pub async fn is_timed_out_from_above(&self) -> bool {
+        self.canceled.is_cancelled()
+            && *self.is_canceled_by_timeout.get_or_init(|| is_canceled_by_timeout(self.run)).await
     }
 
     pub fn flag(&self, parameter: &str) -> Option<bool> {

@@ -58,6 +58,11 @@ impl FakeBoot {
         std::fs::read_to_string(self.at("requests")).unwrap_or_default().lines().map(str::to_owned).collect()
     }
 
+    /// Returns the path of a file that exists once `reboot` was called.
+    pub fn requests_file(&self) -> PathBuf {
+        self.at("requests")
+    }
+
     pub async fn until_requested(&self, count: usize) {
         crate::eventually("the reboot is requested", || async { (self.requests().len() >= count).then_some(()) }).await;
     }

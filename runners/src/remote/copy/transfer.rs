@@ -11,7 +11,7 @@ use tokio::time::{Instant, timeout};
 use super::paths::CopyPaths;
 use super::source::{Source, SourceFile};
 use crate::remote::dialog::{Dialog, DialogScript, EarlyEnd};
-use crate::remote::operation::Operation;
+use crate::remote::operation::{OUTER_TIMEOUT, Operation};
 use crate::remote::outcome::{CommandEnd, HostOutcome, unreachable};
 use crate::remote::ssh::{Connection, Reuse, Route};
 
@@ -52,7 +52,13 @@ impl Transfer<'_> {
         }
         let may_have_committed = operation.record.note(self.host).is_some();
         let mut receiver = None;
-        let copied = self.copy(&route.for_bulk_data(), &mut receiver).await;
+        let copied = match self.copy(&route.for_bulk_data(), &mut receiver).await {
+            Err(CommandEnd::Stopped) if operation.is_timed_out_from_above().await => Err(CommandEnd::Overdue(format!(
+                "The copy to host {} didn't finish before {OUTER_TIMEOUT}.",
+                self.host
+            ))),
+            copied => copied,
+        };
         if let Some(Receiver { dialog, _connection }) = receiver {
             // The host removes its temporary files.
             dialog.finish().await;

@@ -8,7 +8,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::visit::{HostState, VisitError, Visitor};
-use crate::remote::operation::Operation;
+use crate::remote::operation::{OUTER_TIMEOUT, Operation};
 use crate::remote::outcome::{CommandEnd, HostOutcome, unreachable};
 use crate::remote::ssh::{ConnectError, Route};
 
@@ -20,6 +20,14 @@ const SHORT_LOGIN: Duration = Duration::from_secs(10);
 /// One in this many logins gets all of `ssh.connect_timeout`, for hosts that are slow to log in to.
 const LONG_LOGIN_INTERVAL: u32 = 4;
 const REMINDER_INTERVAL: Duration = Duration::from_secs(30);
+
+/// A time limit that has passed.
+#[derive(Clone, Copy)]
+enum PassedLimit {
+    Own,
+    /// That of a step or a workflow.
+    Outer,
+}
 
 pub struct HostReboot<'a> {
     operation: &'a Operation<'a>,
@@ -91,26 +99,36 @@ impl<'a> HostReboot<'a> {
         let canceled = &self.operation.canceled;
         let mut backoff = Backoff::new(MIN_BACKOFF, MAX_BACKOFF);
         let mut logins = 0_u32;
+        let mut outer_limit = None;
         loop {
-            let is_overdue = self.began.elapsed() >= self.operation.timeout;
-            if let Some(outcome) = self.judge(old, &answer, is_overdue) {
+            let own_limit = (self.began.elapsed() >= self.operation.timeout).then_some(PassedLimit::Own);
+            if let Some(outcome) = self.judge(old, &answer, own_limit.or(outer_limit)) {
                 return outcome;
             }
             // If failed logins were more frequent, OpenSSH would ban the node.
             let is_rejected = matches!(&answer, Err(VisitError::Login(error)) if error.is_refusal());
             let delay = if is_rejected { MIN_LOGIN_INTERVAL } else { backoff.next_delay() };
             logins = logins.wrapping_add(1);
-            let next = async {
+            let mut next = Box::pin(async {
                 sleep(delay).await;
                 self.visit(old, logins).await
+            });
+            answer = match canceled.run_until_cancelled(&mut next).await {
+                Some(answer) => answer,
+                // As at the host's own limit, this login is the last, and decides.
+                None if self.operation.is_timed_out_from_above().await => {
+                    outer_limit = Some(PassedLimit::Outer);
+                    next.await
+                }
+                None => return self.stopped(),
             };
-            let Some(next) = canceled.run_until_cancelled(Box::pin(next)).await else {
-                let stdout = "A reboot can't be withdrawn, so the host may still restart.".to_owned();
-                self.operation.say(self.host, &stdout);
-                return HostOutcome { stdout, may_still_run: true, ..HostOutcome::without_output(CommandEnd::Stopped) };
-            };
-            answer = next;
         }
+    }
+
+    fn stopped(&self) -> HostOutcome {
+        let stdout = "A reboot can't be withdrawn, so the host may still restart.".to_owned();
+        self.operation.say(self.host, &stdout);
+        HostOutcome { stdout, may_still_run: true, ..HostOutcome::without_output(CommandEnd::Stopped) }
     }
 
     /// Logs in, and repeats the request unless the host has answered it.
@@ -129,7 +147,12 @@ impl<'a> HostReboot<'a> {
     }
 
     /// Returns the outcome, or `None` if the wait goes on.
-    fn judge(&mut self, old: &str, answer: &Result<HostState, VisitError>, is_overdue: bool) -> Option<HostOutcome> {
+    fn judge(
+        &mut self,
+        old: &str,
+        answer: &Result<HostState, VisitError>,
+        passed: Option<PassedLimit>,
+    ) -> Option<HostOutcome> {
         let host = self.host;
         let end = match (answer, &self.refusal) {
             (Ok(HostState::Up(boot)), _) if boot != old => {
@@ -151,10 +174,13 @@ impl<'a> HostReboot<'a> {
             (Ok(HostState::Up(_)), None) if !self.is_requested && self.operation.canceled.is_cancelled() => {
                 CommandEnd::Stopped
             }
-            (Ok(_), None) if is_overdue => {
+            (Ok(_), None) if passed.is_some() => {
+                let when = match passed {
+                    Some(PassedLimit::Outer) => format!("at {OUTER_TIMEOUT}"),
+                    _ => format!("after {}", self.limit()),
+                };
                 let error = format!(
-                    "Host {host} never went down. It accepted the reboot, but still has its old boot id after {}.",
-                    self.limit()
+                    "Host {host} never went down. It accepted the reboot, but still has its old boot id {when}."
                 );
                 return Some(HostOutcome {
                     may_still_run: true,
@@ -166,11 +192,17 @@ impl<'a> HostReboot<'a> {
                 self.report("Waiting for the host to go down.");
                 return None;
             }
-            (Err(error), _) if is_overdue => CommandEnd::Overdue(format!(
-                "Host {host} didn't come back within {} after its reboot. Last login: {}.",
-                self.limit(),
-                error.to_string().trim_end_matches('.')
-            )),
+            (Err(error), _) if passed.is_some() => {
+                let when = match passed {
+                    Some(PassedLimit::Outer) => format!("before {OUTER_TIMEOUT}"),
+                    _ => format!("within {} after its reboot", self.limit()),
+                };
+                let error = error.to_string();
+                CommandEnd::Overdue(format!(
+                    "Host {host} didn't come back {when}. Last login: {}.",
+                    error.trim_end_matches('.')
+                ))
+            }
             (Err(_), _) => {
                 self.report("The host is down. Waiting for it to accept a login.");
                 return None;

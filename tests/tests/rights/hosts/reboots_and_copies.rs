@@ -135,3 +135,51 @@ async fn copy_follows_the_rights_to_all_its_hosts_and_survives_its_node() -> Res
     assert_has(fleet.outcome(&fleet.admin, "ops.fetch", from("host:web1")).await?, "maintenance");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn timeout_of_a_step_ends_a_reboot_or_a_copy_like_their_own() -> Result<()> {
+    let boot = FakeBoot::default();
+    let machine = Machine { mounts: &boot.mounts(), ..Machine::default() };
+    let sudoers = format!("{USER} ALL=(ALL) NOPASSWD: ALL");
+    let Some(sshd) = Sshd::on(machine, "127.0.0.1", "", Some(&sudoers)) else { return Ok(()) };
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    sshd.authorize(&fleet.servers[0].at("authorized"));
+    fleet.st2(&format!("host set app --address 127.0.0.1 --port {} --user {USER} --key web", sshd.port))?;
+    // After its first reboot, the host drops each connection. The copy's source never answers.
+    let requests = boot.requests_file().display().to_string();
+    std::fs::write(sshd.at(".bashrc"), format!("[ ! -e {requests} ] || {{ kill -9 $PPID; exit; }}"))?;
+    std::fs::write(fleet.servers[0].at(".bashrc"), "cat >/dev/null")?;
+    let copy = json!({"source_host": "host:web1", "source": "dump", "hosts": "host:web2", "destination": "dump"});
+    let cases = [
+        (
+            "reboot",
+            "linux.reboot",
+            json!({"hosts": "host:app"}),
+            "app",
+            "didn't come back before the timeout of its step",
+        ),
+        ("copy", "core.copy", copy, "web2", "didn't finish before the timeout of its step"),
+    ];
+    for (name, action, input, ..) in &cases {
+        fleet.steps(name, json!({"steps": [{"name": name, "action": action, "input": input, "timeout": "15s"}]}))?;
+        fleet.policy(name, "action.concurrency.host")?;
+    }
+    fleet.st2("pack install ./ops")?;
+
+    let mut runs = Vec::new();
+    for (name, ..) in &cases {
+        runs.push(fleet.admin.run(&format!("ops.{name}"), json!({})).await?);
+    }
+    for (id, (.., host, error)) in runs.iter().zip(cases) {
+        assert_eq!(fleet.admin.finished(id, TEST_TIMEOUT).await["status"], "failed");
+        let children = fleet.admin.get(&format!("/v1/executions/{id}/children")).await?;
+        let step = fleet.admin.finished(children[0]["id"].as_str().context("a step")?, TEST_TIMEOUT).await;
+        assert_eq!(step["status"], "timeout", "{step:#}");
+        assert_has(&step["result"][host]["error"], error);
+        assert!(step["result"][host]["may_still_run"].is_null(), "{step:#}");
+        assert_has(fleet.admin.get(&format!("/v1/executions/{id}/table")).await?, error);
+        assert_has(fleet.admin.get(&format!("/v1/executions/{id}/failure")).await?, error);
+        assert!(!fleet.st2(&format!("host get {host}"))?.contains("may still be running there"));
+    }
+    Ok(())
+}
