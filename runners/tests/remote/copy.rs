@@ -19,6 +19,7 @@ use super::{bed, here};
 const DD: &str = r#"#!/bin/sh
 case $1 in bs=*)
     if mv "$GATES/hold" "$GATES/held" 2>/dev/null; then while [ -e "$GATES/held" ]; do sleep 0.05; done; fi
+    [ ! -e "$GATES/crash" ] || { exec 9>&-; kill -9 $PPID; exit; }
     [ ! -e "$GATES/corrupt" ] || { /bin/dd "$@" | tr a b; exit; }
 esac
 exec /bin/dd "$@"
@@ -188,6 +189,40 @@ async fn slow_or_dead_host_holds_up_no_other_copy() {
     let result = it.host.bed.result(&done).await;
     assert_eq!(done.status, Status::Failed);
     assert_eq!(["a", "dead", "b"].map(|host| result[host]["succeeded"] == true), [true, false, true], "{result}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn later_copy_removes_only_the_directories_of_dead_copies() {
+    let Some(it) = Copying::new().await else { return };
+    let out = it.at("out");
+    let live = it.start_held(json!({"destination": it.at("out/slow")})).await;
+    let mut kept = names(&out);
+    it.write("crash", "", 0o644);
+    let crash = || async {
+        let before = names(&out);
+        assert_eq!(it.host.end(it.start(json!({})).await).await.0, Status::Failed);
+        names(&out).into_iter().find(|name| !before.contains(name)).expect("a killed copy leaves its directory")
+    };
+
+    // This one is from another machine that shares the directory.
+    let foreign = crash().await;
+    let lock = names(&out.join(&foreign)).into_iter().find(|name| name.starts_with("lock.")).unwrap();
+    std::fs::rename(out.join(&foreign).join(&lock), out.join(&foreign).join("lock.1 1")).unwrap();
+    // This one is only a link to a directory elsewhere.
+    let linked = crash().await;
+    std::fs::rename(out.join(&linked), it.at("elsewhere")).unwrap();
+    std::os::unix::fs::symlink(it.at("elsewhere"), out.join(&linked)).unwrap();
+    crash().await;
+    std::fs::remove_file(it.at("crash")).unwrap();
+
+    assert_eq!(it.host.end(it.start(json!({})).await).await.0, Status::Succeeded);
+    kept.extend([foreign, linked, "copy".to_owned()]);
+    kept.sort();
+    assert_eq!(names(&out), kept);
+    assert_eq!(names(&it.at("elsewhere")), ["data", &lock]);
+    it.release();
+    assert_eq!(it.host.end(live).await.0, Status::Succeeded);
+    assert_eq!(std::fs::read(it.at("out/slow")).unwrap(), b"banana");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -18,17 +18,36 @@ receive() {
     fi
 }
 
+# Removes what this login's killed copies have left here. A copy holds its lock for as long as one of its processes lives.
+remove_stale() {
+    for s_old in ./.st2-*; do
+        # shellcheck disable=SC3067
+        [ ! -f "$s_old/$s_lock" ] || (
+            s_old=${PWD%/}/${s_old#./}
+            cd -P "$s_old" && [ "$PWD" = "$s_old" ] && [ -O . ] && flock -n "$s_lock" true &&
+                rm -f data "$s_lock" && cd .. && rmdir "$s_old"
+        )
+    done
+}
+
 umask 077
 cd -P "$s_directory" 2>/dev/null || fail "Its directory doesn't exist, or the login may not enter it."
 check_destination "./$s_name"
 # A lost node's transfer may still be open. Without its file, it can't commit.
 rm -rf "./$s_prefix".*
+# A shared file system may not share its locks, so each machine judges only its own.
+s_lock=lock.$({ uname -n; cat /etc/machine-id; } 2>/dev/null | cksum 2>/dev/null)
+if [ "$s_lock" = lock. ]; then s_lock=; else remove_stale 2>/dev/null; fi
 s_temporary=${PWD%/}/$s_prefix.$s_mark
 trap 'exit 1' HUP INT TERM PIPE
-trap 'rm -rf "$s_temporary"' EXIT
+# A second signal must not interrupt the removal, and NFS can't remove a directory with an open file.
+trap 'trap "" HUP INT TERM PIPE; exec 9>&-; rm -rf "$s_temporary"' EXIT
 mkdir "$s_temporary" || exit
 # The owner of the parent could replace the directory with a link.
 cd -P "$s_temporary" && [ "$PWD" = "$s_temporary" ] || exit 1
+# The lock gets its name only once it is held. A directory without one is never taken for stale.
+exec 9>new
+{ flock -n 9 && mv new "$s_lock"; } 2>/dev/null
 say ready
 receive >data || exit
 [ "$(($(wc -c <data)))" = "$s_size" ] || fail "The transfer has ended early."
