@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use nix::unistd::geteuid;
 
+use super::memory;
 use crate::process::SystemUser;
 
 /// The operating-system user who reads and writes an attempt's files.
@@ -53,13 +54,42 @@ impl FileOwner {
 #[derive(Debug)]
 pub(crate) struct Directory {
     path: PathBuf,
+    /// Set if the directory is in memory. It is then the only entry of this parent, which is removed with it.
+    own_parent: Option<PathBuf>,
     is_removed: bool,
 }
 
 impl Directory {
     pub fn new(root: &Path) -> Self {
         let path = root.join(format!("{:032x}", rand::random::<u128>()));
-        Self { path: std::path::absolute(&path).unwrap_or(path), is_removed: false }
+        Self { path: std::path::absolute(&path).unwrap_or(path), own_parent: None, is_removed: false }
+    }
+
+    /// Returns a directory in memory, or below `root` if the system has none. Blocks.
+    pub fn for_secrets(root: &Path) -> Self {
+        let own_parent = memory::new_parent(root);
+        let mut directory = Self::new(own_parent.as_deref().unwrap_or(root));
+        directory.own_parent = own_parent;
+        directory
+    }
+
+    /// Creates the private directory. Other users can pass through its parents, whatever the umask is. Blocks.
+    pub fn create(&self) -> io::Result<()> {
+        let make = |path| DirBuilder::new().mode(0o700).create(path);
+        let open = |path| fs::set_permissions(path, Permissions::from_mode(0o711));
+        if let Some(parent) = &self.own_parent {
+            make(parent.as_path())?;
+            open(parent.as_path())?;
+            return make(self.path());
+        }
+        match (make(self.path()), self.path.parent()) {
+            (Err(error), Some(root)) if error.kind() == ErrorKind::NotFound => {
+                fs::create_dir_all(root)?;
+                root.ancestors().take(2).try_for_each(open)?;
+                make(self.path())
+            }
+            (made, _) => made,
+        }
     }
 
     pub fn path(&self) -> &Path {
@@ -68,8 +98,9 @@ impl Directory {
 
     /// Returns `true` if the directory was empty, and is gone now. Blocks.
     pub fn remove_if_empty(&mut self) -> bool {
-        self.is_removed = fs::remove_dir(&self.path).is_ok();
-        self.is_removed
+        let is_gone = fs::remove_dir(&self.path).is_ok();
+        self.is_removed = is_gone && self.own_parent.is_none();
+        is_gone
     }
 }
 
@@ -79,22 +110,9 @@ impl Drop for Directory {
         if !self.is_removed
             && let Ok(runtime) = tokio::runtime::Handle::try_current()
         {
-            let path = std::mem::take(&mut self.path);
+            let path = self.own_parent.take().unwrap_or_else(|| std::mem::take(&mut self.path));
             runtime.spawn_blocking(move || remove(&path));
         }
-    }
-}
-
-/// Creates a private directory. Other users can pass through missing parents, whatever the umask is. Blocks.
-pub(crate) fn create(path: &Path) -> io::Result<()> {
-    let make = || DirBuilder::new().mode(0o700).create(path);
-    match (make(), path.parent()) {
-        (Err(error), Some(root)) if error.kind() == ErrorKind::NotFound => {
-            fs::create_dir_all(root)?;
-            root.ancestors().take(2).try_for_each(|above| fs::set_permissions(above, Permissions::from_mode(0o711)))?;
-            make()
-        }
-        (made, _) => made,
     }
 }
 

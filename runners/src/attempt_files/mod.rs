@@ -1,11 +1,12 @@
-//! The files of an attempt on the node's disk: copies of its inputs, and `$SQUALL_OUTPUT_DIR`.
+//! The files of an attempt on the node: copies of its inputs, and `$SQUALL_OUTPUT_DIR`. Secret ones are in [`memory`].
 
 pub(crate) mod directory;
 mod inputs;
+mod memory;
 mod outputs;
 mod pack_files;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use domain::Services;
 use domain::executions::record::files::links;
@@ -16,7 +17,8 @@ use model::{Execution, Object};
 
 use self::directory::Directory;
 pub use self::directory::FileOwner;
-use self::inputs::{InputFile, Inputs};
+pub use self::inputs::InputFile;
+use self::inputs::Inputs;
 pub(crate) use self::outputs::{collect, store_stream, store_text};
 use crate::host::Host;
 use crate::runner::{Attempt, AttemptError};
@@ -51,12 +53,12 @@ impl AttemptFiles {
         if execution.action_is_workflow || !schemas.values().any(takes_files) {
             return Ok(Default::default());
         }
-        let directory = Directory::new(&root(host, services));
-        let (inputs, paths) = Box::pin(Inputs::fetch(directory, services, schemas, execution, stop)).await?;
+        let (inputs, paths) = Box::pin(Inputs::fetch(root(host, services), services, schemas, execution, stop)).await?;
         Ok((Self { inputs: Some(inputs), output: None, script: None }, paths))
     }
 
-    pub(crate) fn inputs(&self) -> &[InputFile] {
+    /// Returns the copies on this node. The parameters of a remote action don't have their paths.
+    pub fn inputs(&self) -> &[InputFile] {
         self.inputs.as_ref().map_or(&[], |inputs| &inputs.files)
     }
 
@@ -88,16 +90,17 @@ impl Attempt<'_> {
 
     /// Gives the input files and a new output directory to the user of the action's process.
     pub async fn prepare_files(&mut self, owner: FileOwner) -> Result<(), AttemptError> {
-        let output = Directory::new(&root(self.host, self.services));
+        let output = self.output_directory();
         let (inputs, script) = (self.files.inputs.take(), self.files.script.take());
         let prepare = move || {
+            let output = output();
             // On a full disk, the action may be the one that frees space.
-            if let Err(error) = directory::create(output.path()).and_then(|()| owner.grant(output.path(), 0o777)) {
+            if let Err(error) = output.create().and_then(|()| owner.grant(output.path(), 0o777)) {
                 tracing::warn!(%error, path = %output.path().display(), "can't create the action's output directory");
             }
             inputs.iter().try_for_each(|inputs| inputs.grant(owner))?;
             if let Some((directory, script)) = &script {
-                directory::create(directory.path())?;
+                directory.create()?;
                 std::fs::write(directory.path().join(StepScript::FILE), &script.text)?;
                 owner.grant(&directory.path().join(StepScript::FILE), 0o644)?;
                 owner.grant(directory.path(), 0o711)?;
@@ -106,6 +109,16 @@ impl Attempt<'_> {
         };
         self.files = tokio::task::spawn_blocking(prepare).await??;
         Ok(())
+    }
+
+    /// Returns a function that chooses a directory for output files. That function blocks.
+    fn output_directory(&self) -> impl FnOnce() -> Directory + use<> {
+        let root = root(self.host, self.services);
+        let choose: fn(&Path) -> Directory = match self.action.step_options.secret {
+            Some(_) => Directory::for_secrets,
+            None => Directory::new,
+        };
+        move || choose(&root)
     }
 }
 
@@ -117,7 +130,11 @@ pub(crate) fn root(host: &Host, services: &Services) -> PathBuf {
 /// Removes what the attempts of a killed node have left. Must end before the first attempt starts.
 pub(crate) async fn remove_leftovers(host: &Host, services: &Services) {
     let root = root(host, services);
-    drop(tokio::task::spawn_blocking(move || directory::remove(&root)).await);
+    let remove = move || {
+        memory::remove_all(&root);
+        directory::remove(&root);
+    };
+    drop(tokio::task::spawn_blocking(remove).await);
 }
 
 async fn with_retries<T, F>(stop: &StopReceiver, call: impl Fn() -> F) -> Result<T, AttemptError>

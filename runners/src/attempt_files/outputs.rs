@@ -12,8 +12,8 @@ use model::{FileRef, Object, Status};
 use serde_json::{Value, json};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncSeekExt, AsyncWriteExt};
 
-use super::directory::{self, Directory, FileOwner};
-use super::{root, with_retries};
+use super::directory::{Directory, FileOwner};
+use super::with_retries;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome};
 
 #[derive(Debug, Default)]
@@ -79,7 +79,7 @@ async fn store_file(run: &Attempt<'_>, name: &str, file: &File, size: u64) -> Re
     Ok(stored)
 }
 
-/// Stores the next `size` bytes of a stream as an output file. They pass through the node's disk, so that a write to the
+/// Stores the next `size` bytes of a stream as an output file. They pass through a file on the node, so that a write to the
 /// store can be repeated. The caller has checked the limits.
 pub async fn store_stream(
     run: &Attempt<'_>,
@@ -87,10 +87,14 @@ pub async fn store_stream(
     size: u64,
     stream: &mut (dyn AsyncRead + Send + Unpin),
 ) -> Result<FileRef, AttemptError> {
-    let directory = Directory::new(&root(run.host, run.services));
-    let path = directory.path().to_owned();
-    let create = move || directory::create(&path).and_then(|()| File::create_new(path.join("copy")));
-    let mut copy = tokio::fs::File::from_std(tokio::task::spawn_blocking(create).await??);
+    let directory = run.output_directory();
+    let create = move || {
+        let directory = directory();
+        directory.create()?;
+        File::create_new(directory.path().join("copy")).map(|copy| (directory, copy))
+    };
+    let (_directory, copy) = tokio::task::spawn_blocking(create).await??;
+    let mut copy = tokio::fs::File::from_std(copy);
     tokio::io::copy(&mut stream.take(size), &mut copy).await?;
     copy.flush().await?;
     store_file(run, name, &copy.into_std().await, size).await

@@ -7,7 +7,6 @@ use tokio::fs::File;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use workflow::steps::parameter_name;
 
-use super::directory::Directory;
 use super::inputs::{InputFile, Inputs, failed};
 use super::root;
 use crate::runner::{Attempt, AttemptError};
@@ -20,13 +19,13 @@ impl Attempt<'_> {
     pub(crate) async fn add_pack_files(&mut self) -> Result<(), AttemptError> {
         let mut inputs = match self.files.inputs.take() {
             Some(inputs) => inputs,
-            None => Inputs::create(Directory::new(&root(self.host, self.services)), self.execution).await?,
+            None => Inputs::new(root(self.host, self.services), self.execution),
         };
         let pack = self.workflow_pack_directory().await;
         for (variable, path) in &self.action.step_options.pack_files {
             let value = match open(pack.clone(), path).await {
                 Ok(source) => {
-                    let copied = copy(source, path, &inputs).await?;
+                    let copied = copy(source, path, &mut inputs).await?;
                     inputs.add(copied)
                 }
                 // A script that another node has started already has its copy, and must still be followed.
@@ -50,9 +49,9 @@ async fn open(pack: Result<Option<PathBuf>, AttemptError>, path: &str) -> Result
     File::options().read(true).custom_flags(flags).open(found.map_err(AttemptError)?).await.map_err(failed)
 }
 
-async fn copy(source: File, path: &str, inputs: &Inputs) -> Result<InputFile, AttemptError> {
+async fn copy(source: File, path: &str, inputs: &mut Inputs) -> Result<InputFile, AttemptError> {
     let name = safe_name(path.rsplit('/').next().unwrap_or(path));
-    let (path, mut copy) = inputs.create_copy(&name).await?;
+    let (path, mut copy) = inputs.create_copy(&name, false).await?;
     let size = tokio::io::copy(&mut source.take(MAX_FILE_BYTES + 1), &mut copy).await.map_err(failed)?;
     copy.flush().await.map_err(failed)?;
     Ok(InputFile { path, name, size })

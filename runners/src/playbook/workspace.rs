@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use tokio::io::AsyncWriteExt;
 
-use crate::attempt_files::directory::{self, Directory};
+use crate::attempt_files::directory::Directory;
 use crate::process::SystemUser;
 
 /// Removed when it is dropped.
@@ -50,7 +50,7 @@ impl Workspace {
             None => Reader::Node,
         };
         let create = move || {
-            directory::create(directory.path())?;
+            directory.create()?;
             reader.grant(&File::open(directory.path())?, 0o770)?;
             Ok(Self { directory, reader })
         };

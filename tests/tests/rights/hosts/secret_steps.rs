@@ -1,6 +1,7 @@
 //! The output and files of a script with `secret: true` reach later steps, and nobody else.
 
 use std::io::Read;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -265,5 +266,44 @@ async fn secret_output_stays_encrypted_in_a_calling_workflow_and_is_bounded() ->
     assert_eq!(fleet.outcome(&fleet.admin, "ops.unread", json!({})).await?["errors"], Value::Null);
     let refused = fleet.outcome(&fleet.admin, "ops.read", json!({})).await?.to_string();
     assert!(refused.contains("at most 64 KiB") && !refused.contains("99999"), "{refused}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn secret_files_stay_in_memory_and_are_removed_after_a_crash() -> Result<()> {
+    let Some(mut fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let report = fleet.path("report");
+    let make = json!({"name": "make", "secret": true, "run": r#"openssl rand -hex 24 >"$SQUALL_OUTPUT_DIR/key""#});
+    let script = format!(
+        r#"cp "$KEY" "$SQUALL_OUTPUT_DIR/copy"; printf '%s\n' "$KEY" "$SQUALL_OUTPUT_DIR/copy" >{report}.new
+        mv {report}.new {report}; while [ -e {report} ]; do sleep 0.05; done"#
+    );
+    let hold = json!({"name": "hold", "secret": true, "files": {"KEY": "{{ steps.make.files.key }}"}, "run": script});
+    fleet.steps("hold", json!({"steps": [make, hold]}))?;
+    fleet.st2("pack install ./ops")?;
+
+    for crashes in [false, true] {
+        let id = fleet.admin.run("ops.hold", json!({})).await?;
+        let paths =
+            eventually("the script runs", TEST_TIMEOUT, || async { std::fs::read_to_string(&report).ok() }).await;
+        let mut parents = Vec::new();
+        for path in paths.lines() {
+            let key = Needles::new(&std::fs::read_to_string(path)?);
+            assert_eq!(key.files_below(Path::new(&fleet.path("data"))), [""; 0]);
+            let parent = Path::new(path).ancestors().find(|above| above.parent() == Some(Path::new("/dev/shm")));
+            let parent = parent.with_context(|| format!("{path} isn't in memory"))?;
+            assert_eq!(parent.metadata()?.mode() & 0o777, 0o711);
+            parents.push(parent);
+        }
+        if crashes {
+            fleet.kill_and_restart().await?;
+        }
+        std::fs::remove_file(&report)?;
+        if !crashes {
+            assert_eq!(fleet.admin.finished(&id, TEST_TIMEOUT).await["status"], "succeeded");
+        }
+        let are_gone = || async { parents.iter().all(|parent| !parent.exists()).then_some(()) };
+        eventually("the files are removed", TEST_TIMEOUT, are_gone).await;
+    }
     Ok(())
 }
