@@ -28,6 +28,10 @@ pub enum Control {
     Directory,
     /// A directory that a shell expands, as in `~/app`.
     ShellDirectory,
+    /// The path of a file that a copy reads on a host.
+    CopySource,
+    /// The path of a file that a copy writes on its hosts.
+    CopyDestination,
     /// Paths on the node, separated by commas or line breaks.
     NodeFiles,
     /// The text of a private key, or its path on the node.
@@ -60,6 +64,8 @@ impl Control {
             Self::Code | Self::AnsiblePath => Some("choose the code that runs"),
             Self::OptionPrefix => Some("change the script's options"),
             Self::Directory | Self::ShellDirectory => Some("choose any directory"),
+            Self::CopySource => Some("read any file on the source host, as root if the copy uses sudo"),
+            Self::CopyDestination => Some("write any file on the hosts, as root if the copy uses sudo"),
             Self::Hosts => Some("choose any host"),
             Self::AnsiblePattern => Some("choose any host of the inventory"),
             Self::Address => Some("choose where it connects"),

@@ -3,8 +3,8 @@
 //! Generated script actions list their runner's parameters in this order, and are recognized by their exact text.
 
 use super::Control::{
-    Account, Address, Code, Command, Directory, Environment, Hosts, OptionPrefix, PrivateKey, Safeguard, Setting,
-    ShellDirectory, Value,
+    Account, Address, Code, Command, CopyDestination, CopySource, Directory, Environment, Hosts, OptionPrefix,
+    PrivateKey, Safeguard, Setting, ShellDirectory, Value,
 };
 use super::Shell::{Cmd, Posix, PowerShell};
 use super::{Capabilities, Effect, FileSupport, Place, Program};
@@ -171,7 +171,8 @@ pub(super) fn find(runner_type: &str) -> Option<Capabilities> {
             parameters: &[
                 (Setting, &["timeout"]),
                 (Hosts, &["source_host", "hosts"]),
-                (Directory, &["source", "destination"]),
+                (CopySource, &["source"]),
+                (CopyDestination, &["destination"]),
                 (Account, &["username", "sudo", "source_sudo"]),
                 (Address, &["port", "bastion_host"]),
                 (PrivateKey, &["private_key"]),

@@ -183,3 +183,22 @@ async fn timeout_of_a_step_ends_a_reboot_or_a_copy_like_their_own() -> Result<()
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sharing_warns_of_the_paths_of_a_copy() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    fleet.action("fetch", "remote-copy", "", json!({"source": {}, "destination": fixed("in/")}))?;
+    let input =
+        json!({"source_host": "host:web1", "source": "dump", "hosts": "host:web2", "destination": "/srv/{{ to }}"});
+    let list = json!({"name": "list", "steps": [{"name": "copy", "action": "core.copy", "input": input}]});
+    fleet.steps("put", json!({"parameters": {"to": {"type": "string"}}, "steps": [list]}))?;
+    fleet.st2("pack install ./ops")?;
+
+    let warnings = fleet.share("ops.fetch").await?;
+    assert_has(&warnings, "source lets the users of this action read any file on the source host, as root if");
+    assert!(!warnings.contains("write any file"), "{warnings}");
+    let warnings = fleet.share("ops.put").await?;
+    assert_has(&warnings, "to lets the users of this action write any file on the hosts, as root if");
+    assert!(!warnings.contains("read any file"), "{warnings}");
+    Ok(())
+}

@@ -52,6 +52,8 @@ pub const fn is_checked(control: Control) -> bool {
         | Control::OptionPrefix
         | Control::Environment
         | Control::Code
+        | Control::CopySource
+        | Control::CopyDestination
         | Control::Hosts
         | Control::Address
         | Control::Account
