@@ -95,8 +95,8 @@ fn bounded(value: Value) -> Value {
 
 /// Explains an execution: its result, the cause of its failure, or what it is waiting for. items groups its hosts or other
 /// items by state; only those in succeeded have completed all steps and weren't rolled back. Rolled back means only that
-/// rollback_steps have succeeded. For the outcome of each task of a workflow,
-/// call list_executions with parent.
+/// rollback_steps have succeeded. An item with failed_cleanup isn't rolled back. For the outcome of each task of a
+/// workflow, call list_executions with parent.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ExplainExecution {

@@ -43,7 +43,11 @@ fn step_grid(table: &ExecutionTable, style: &Style) -> Vec<Vec<String>> {
     let is_shown = |column: &TableColumn| column.once.is_none() && table.columns.len() > 1;
     let heading = |column: &TableColumn| {
         let is_unique = table.columns.iter().filter(|other| other.name == column.name).count() == 1;
-        one_line(if is_unique { &column.name } else { &column.path })
+        match &column.cleanup_step {
+            _ if !is_unique => one_line(&column.path),
+            Some(step) => one_line(&format!("{step}.{}", column.name)),
+            None => one_line(&column.name),
+        }
     };
     let line = |row: &TableRow| {
         let cells = table.columns.iter().zip(&row.cells).filter(|(column, _)| is_shown(column));
@@ -156,6 +160,24 @@ web2  failed, rolled back  FAILED   -                   ok
     it has been cleaned
 web1  succeeded            ok       ok";
         assert_eq!(printed(60), expected);
+    }
+
+    #[test]
+    fn failed_cleanup_is_shown_with_the_step_of_the_file() {
+        let table = json!({
+            "columns": [
+                {"path": "patch.undo", "name": "undo", "cleanup": "on_failure", "is_rollback": true, "counts": {}},
+                {"path": "patch.enable.set", "name": "set", "cleanup": "finally", "cleanup_step": "enable", "counts": {}},
+            ],
+            "rows": [{"name": "web1", "is_host": true, "state": "failed", "rollback": "unknown", "failed_cleanup": "enable",
+                      "cells": [{"state": "succeeded"}, {"state": "failed"}]}],
+            "total": 1, "counts": {"failed": 1}, "has_only_hosts": true, "reruns": [], "omissions": [],
+        });
+        let style = Style { format: Format::Human, colour: false, unicode: false, zone: Zone::UTC, columns: 80 };
+        let expected = "
+host  state                   undo  enable.set
+web1  failed, cleanup failed  ok    FAILED";
+        assert_eq!(format(&serde_json::from_value(table).unwrap(), &style), expected);
     }
 
     #[test]

@@ -5492,6 +5492,11 @@ export interface components {
             rollback_failed: number;
             /**
              * Format: uint64
+             * @description The rows with `failed_cleanup`, unless their rollback has failed too.
+             */
+            cleanup_failed?: number;
+            /**
+             * Format: uint64
              * @description The rows with `is_unreached`, whatever their rollback.
              */
             unreached: number;
@@ -7636,6 +7641,8 @@ export interface components {
             group?: string | null;
             /** @description Set for a step of a cleanup, and for a task to which only failures lead. */
             cleanup?: components["schemas"]["CleanupKind"] | null;
+            /** @description Name of the cleanup step whose nested list or child workflow has this step. */
+            cleanup_step?: string | null;
             /** @description Set for a step of `on_failure` that may change something. */
             is_rollback?: boolean;
             /** @description Set if the step runs once for all rows, as an approval does, or if it has failed before it got to its rows. */
@@ -7657,9 +7664,12 @@ export interface components {
             cause?: string | null;
             /**
              * @description The state of the steps of `on_failure` for this row, taken together. Absent if none has started for it, or if a
-             *     re-run has repeated its steps since.
+             *     re-run has repeated its steps since. It is `unknown` instead of `succeeded` if the row has a `failed_cleanup`, or
+             *     a step with an unknown outcome.
              */
             rollback?: components["schemas"]["CellState"] | null;
+            /** @description Name of the first cleanup step outside the rollback that has failed for it, such as a step of `finally`. */
+            failed_cleanup?: string | null;
             /** @description Set for a failed host to which no step could connect, if no other step can have changed anything for it. */
             is_unreached?: boolean;
             /** @description One for each column. Null where the step doesn't apply to this row. */

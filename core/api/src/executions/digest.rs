@@ -52,6 +52,8 @@ pub struct DigestItem {
     /// The steps that have run for it, if its rollback has succeeded.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rollback_steps: Vec<String>,
+    /// The cleanup step outside the rollback that has failed for it.
+    pub failed_cleanup: Option<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_unreached: bool,
 }
@@ -118,9 +120,13 @@ impl ItemDigest {
     }
 
     fn failure_remark(&self) -> Option<String> {
-        let FailureCounts { rolled_back, rollback_failed, unreached } = self.failures;
-        let all =
-            [(rolled_back, "rolled back"), (rollback_failed, "with a failed rollback"), (unreached, "never reached")];
+        let FailureCounts { rolled_back, rollback_failed, cleanup_failed, unreached } = self.failures;
+        let all = [
+            (rolled_back, "rolled back"),
+            (rollback_failed, "with a failed rollback"),
+            (cleanup_failed, "with a failed cleanup"),
+            (unreached, "never reached"),
+        ];
         let present = all.into_iter().filter(|(count, _)| *count > 0);
         let parts = Vec::from_iter(present.map(|(count, words)| format!("{count} {words}")));
         (!parts.is_empty()).then(|| format!(" (of these, {})", parts.join(", ")))
@@ -141,6 +147,7 @@ impl DigestItem {
             rollback: row.rollback,
             rollback_cause: rollback_cause.filter(|cause| Some(cause) != row.cause.as_ref()),
             rollback_steps: succeeded.map(|(column, _)| column.path.clone()).collect(),
+            failed_cleanup: row.failed_cleanup.clone(),
             is_unreached: row.is_unreached,
         }
     }

@@ -52,6 +52,9 @@ pub struct ExecutionTable {
 pub struct FailureCounts {
     pub rolled_back: u64,
     pub rollback_failed: u64,
+    /// The rows with `failed_cleanup`, unless their rollback has failed too.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub cleanup_failed: u64,
     /// The rows with `is_unreached`, whatever their rollback.
     pub unreached: u64,
 }
@@ -68,6 +71,8 @@ pub struct TableColumn {
     pub group: Option<String>,
     /// Set for a step of a cleanup, and for a task to which only failures lead.
     pub cleanup: Option<CleanupKind>,
+    /// Name of the cleanup step whose nested list or child workflow has this step.
+    pub cleanup_step: Option<String>,
     /// Set for a step of `on_failure` that may change something.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_rollback: bool,
@@ -91,8 +96,11 @@ pub struct TableRow {
     /// The reason why the row has failed, is unknown, or was left out of its group.
     pub cause: Option<String>,
     /// The state of the steps of `on_failure` for this row, taken together. Absent if none has started for it, or if a
-    /// re-run has repeated its steps since.
+    /// re-run has repeated its steps since. It is `unknown` instead of `succeeded` if the row has a `failed_cleanup`, or
+    /// a step with an unknown outcome.
     pub rollback: Option<CellState>,
+    /// Name of the first cleanup step outside the rollback that has failed for it, such as a step of `finally`.
+    pub failed_cleanup: Option<String>,
     /// Set for a failed host to which no step could connect, if no other step can have changed anything for it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unreached: bool,
@@ -176,8 +184,9 @@ impl FailureCounts {
         match row.rollback {
             _ if row.state != RowState::Failed => {}
             _ if row.is_unreached => self.unreached += 1,
-            Some(CellState::Succeeded) => self.rolled_back += 1,
             Some(CellState::Failed) => self.rollback_failed += 1,
+            _ if row.failed_cleanup.is_some() => self.cleanup_failed += 1,
+            Some(CellState::Succeeded) => self.rolled_back += 1,
             _ => {}
         }
     }
@@ -188,6 +197,9 @@ impl TableRow {
     pub fn remark(&self) -> Option<&'static str> {
         if self.is_unreached {
             return Some("never reached");
+        }
+        if self.failed_cleanup.is_some() && self.rollback != Some(CellState::Failed) {
+            return Some("cleanup failed");
         }
         Some(match self.rollback.filter(|_| self.state != RowState::RolledBack)? {
             CellState::Succeeded => "rolled back",

@@ -98,8 +98,11 @@ fn heading(digest: &ItemDigest, state: RowState) -> String {
 /// Returns a line such as `web2: Exit code 1 [at step check; rolled back by restore]`.
 fn line(item: &DigestItem, has_rollback: bool) -> String {
     let rolled_back = format!("rolled back by {}", item.rollback_steps.join(", "));
+    let cleanup = item.failed_cleanup.as_ref().filter(|_| !item.is_unreached);
+    let cleanup = cleanup.map(|step| format!("cleanup step {step} failed"));
     let rollback = match item.rollback {
         _ if item.is_unreached => has_rollback.then_some("never reached, and so unchanged"),
+        Some(CellState::Unknown) if cleanup.is_some() && item.rollback_cause.is_none() => None,
         None | Some(CellState::NotStarted | CellState::Skipped) => has_rollback.then_some("no rollback ran for it"),
         Some(CellState::Succeeded) => Some(rolled_back.as_str()),
         Some(CellState::Failed) => Some("rollback failed"),
@@ -108,7 +111,7 @@ fn line(item: &DigestItem, has_rollback: bool) -> String {
     };
     let rollback_cause = item.rollback_cause.as_deref().filter(|_| !item.is_unreached);
     let rollback = rollback.map(|rollback| with_cause(rollback, rollback_cause));
-    let notes = Vec::from_iter(item.step.iter().map(|step| format!("at step {step}")).chain(rollback));
+    let notes = Vec::from_iter(item.step.iter().map(|step| format!("at step {step}")).chain(rollback).chain(cleanup));
     let line = with_cause(&item.name, item.cause.as_deref());
     if notes.is_empty() { line } else { format!("{line} [{}]", notes.join("; ")) }
 }
@@ -182,6 +185,17 @@ mod tests {
             "{text}"
         );
         assert!(text.ends_with("(3): a, b [by drain, restore], c [by restore]"), "{text}");
+    }
+
+    #[test]
+    fn host_whose_cleanup_failed_is_listed_with_that_step() {
+        let note = json!({"path": "note", "name": "note", "is_rollback": true, "counts": {"succeeded": 1}});
+        let columns = json!([{"path": "run", "name": "run", "counts": {}}, note]);
+        let mut row = failed("db");
+        row["rollback"] = "unknown".into();
+        row["failed_cleanup"] = "enable".into();
+        let text = text("", &columns, &[row], &json!({"failed": 1}));
+        assert_eq!(text, "Failed hosts (1):\ndb: full [at step run; cleanup step enable failed]");
     }
 
     #[test]

@@ -118,6 +118,11 @@ impl Columns {
         self.upward(id).find(|around| self[*around].cleanup.is_none())
     }
 
+    /// Returns the step of `on_failure` or `finally` that a column is, or is a part of.
+    pub fn cleanup_step(&self, id: ColumnId) -> Option<ColumnId> {
+        self.upward(id).take_while(|around| self[*around].cleanup.is_some()).last()
+    }
+
     /// Returns `true` if the first step leads to the second, and the second doesn't lead back.
     pub fn precedes(&self, first: ColumnId, second: ColumnId) -> bool {
         let beside = |own: ColumnId| self.upward(second).find(|other| self[*other].parent == self[own].parent);

@@ -116,11 +116,13 @@ fn show_column(grid: &Grid<'_>, id: columns::ColumnId) -> TableColumn {
     // A step whose rows aren't known yet has a cell in each row instead.
     let is_for_rows = column.fallback.is_some() && !grid.rows.all.is_empty();
     let once = grid.marks.get(&(id, None)).filter(|mark| !is_for_rows || mark.cell.state == CellState::Failed);
+    let cleanup_step = grid.columns.cleanup_step(id).filter(|step| *step != id);
     TableColumn {
         path: column.path.clone(),
         name: column.name.clone(),
         group: column.parent.map(|parent| grid.columns[parent].path.clone()),
         cleanup: column.cleanup,
+        cleanup_step: cleanup_step.map(|step| grid.columns[step].name.clone()),
         is_rollback: column.can_undo(),
         once: once.map(|mark| mark.cell.clone()),
         counts: BTreeMap::new(),

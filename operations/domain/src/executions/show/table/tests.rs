@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::executions::{CellState, ExecutionTable, FailureCounts, RowState, TableQuery, TableRow};
+use api::executions::{CellState, ExecutionTable, FailureCounts, ItemDigest, RowState, TableQuery, TableRow};
 use model::execution::outline::{CleanupKind, InstanceOutline, ItemOutline, Outline, StepBody, StepOutline};
 use model::{Id, Status, Timestamp};
 use proptest::prelude::*;
@@ -307,7 +307,7 @@ fn host_is_unreached_only_if_nothing_has_run_for_it() {
     let table = run.table(BAD);
     assert_eq!(Vec::from_iter(table.rows.iter().map(|row| row.is_unreached)), [true, false, false, false]);
     let counts = page(&run.facts(BAD), &TableQuery { limit: Some(0), ..TableQuery::default() }).failures;
-    assert_eq!(counts, FailureCounts { rolled_back: 1, rollback_failed: 1, unreached: 1 });
+    assert_eq!(counts, FailureCounts { rolled_back: 1, rollback_failed: 1, cleanup_failed: 0, unreached: 1 });
 }
 
 #[test]
@@ -467,6 +467,38 @@ fn cleanup_inside_a_list_has_its_own_column() {
     assert_eq!(table.rows[0].rollback, Some(GOOD));
     assert_eq!(table.columns[2].group.as_deref(), Some("patch"));
     assert_eq!(table.columns[2].cleanup, Some(CleanupKind::OnFailure));
+}
+
+#[test]
+fn row_with_a_failed_cleanup_or_an_unknown_step_is_not_rolled_back() {
+    let body = StepBody::Nested(sequence(vec![script("set")]));
+    let enable = StepOutline { cleanup: Some(CleanupKind::Finally), body, ..script("enable") };
+    let mut run = Run::new(vec![nested("patch", vec![script("upgrade"), on_failure(script("note")), enable])]);
+    run.begin("patch", &["clean", "drained", "dead", "unconfirmed"]);
+    let outcomes = [(BAD, GOOD), (BAD, BAD), (CellState::Unknown, GOOD), (BAD, CellState::Unknown)];
+    for (index, (upgrade, set)) in outcomes.into_iter().enumerate() {
+        let list = run.item("patch", index, BAD).id;
+        run.step(list, "upgrade", upgrade);
+        run.step(list, "note", GOOD);
+        let called = run.add(Some(place(list, "enable")), set, true).id;
+        run.step(called, "set", set);
+    }
+    let table = run.table(BAD);
+    assert_eq!(lines(&table), ["clean failed x++", "drained failed x+x", "unconfirmed failed x+?", "dead unknown ?++"]);
+    let remarks = Vec::from_iter(table.rows.iter().filter_map(TableRow::remark));
+    assert_eq!(remarks, ["rolled back", "cleanup failed", "rollback unknown", "rollback unknown"]);
+    assert_eq!(table.rows[1].failed_cleanup.as_deref(), Some("enable"));
+    assert_eq!(table.rows[1].cause.as_deref(), Some("no; then enable failed too: no"));
+    let steps = Vec::from_iter(table.columns.iter().map(|column| column.cleanup_step.as_deref()));
+    assert_eq!(steps, [None, None, Some("enable")]);
+
+    let digest = ItemDigest::new(&table);
+    let tally = "Of 4 hosts: 3 failed (of these, 1 rolled back, 1 with a failed cleanup), 1 unknown. The rollback ran these \
+                 steps of on_failure: patch.note.";
+    assert_eq!(digest.tally().as_deref(), Some(tally));
+    let items = digest.groups.iter().flat_map(|group| &group.items);
+    let undone = items.filter(|item| item.rollback == Some(GOOD) || !item.rollback_steps.is_empty());
+    assert_eq!(Vec::from_iter(undone.map(|item| item.name.as_str())), ["clean"]);
 }
 
 #[test]

@@ -84,6 +84,11 @@ impl<'a> Judge<'a> {
         self.move_into_steps(&mut marks);
         let rollback = self.rollback(&marks);
         let Verdict(state, step, cause) = self.verdict(row, &marks, rollback);
+        let failed_cleanup = self.failed_cleanup(&marks);
+        // Steps of a rollback that have succeeded don't prove that such a row is as it was.
+        let is_in_doubt = failed_cleanup.is_some() || self.has_unknown_step(&marks);
+        let rollback =
+            rollback.map(|own| if own == CellState::Succeeded && is_in_doubt { CellState::Unknown } else { own });
         let own = &self.grid.rows.all[row];
         let skip = own.cleanup_skip_reason.as_ref().map(|reason| format!("The cleanup skipped it. It is {reason}."));
         let cause = cause.or(skip);
@@ -94,6 +99,7 @@ impl<'a> Judge<'a> {
             step: step.map(|column| self.columns[column].path.clone()),
             cause,
             rollback,
+            failed_cleanup,
             is_unreached: state == RowState::Failed && self.is_unreached(row),
             cells: self.shown_columns().map(|column| marks[column].take().map(|mark| mark.cell)).collect(),
         }
@@ -226,6 +232,17 @@ impl<'a> Judge<'a> {
         })
     }
 
+    /// Returns the name of the first cleanup step outside the rollback that has failed for a row.
+    fn failed_cleanup(&self, marks: &Marks) -> Option<String> {
+        let failed = self.each(marks).filter(|(_, mark)| mark.cell.state == CellState::Failed && !mark.cell.is_allowed);
+        let mut others = failed.map(|(column, _)| column).filter(|column| !self.is_rollback(*column));
+        others.find_map(|column| self.columns.cleanup_step(column)).map(|step| self.columns[step].name.clone())
+    }
+
+    fn has_unknown_step(&self, marks: &Marks) -> bool {
+        self.each(marks).any(|(_, mark)| mark.cell.state == CellState::Unknown && !mark.cell.is_allowed)
+    }
+
     fn verdict(&self, row: RowId, marks: &Marks, rollback: Option<CellState>) -> Verdict {
         let first = |state| self.each(marks).find(|(_, mark)| mark.cell.state == state && !mark.cell.is_allowed);
         for (of_cell, of_row) in [
@@ -279,7 +296,8 @@ impl<'a> Judge<'a> {
         Some(match failed.find(|(column, _)| is_own_finally(*column)).filter(|(column, _)| *column != deciding) {
             Some((column, later)) => {
                 let reason = later.cell.cause.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
-                format!("{cause}; then {} failed too{reason}", self.columns[column].name)
+                let step = self.columns.cleanup_step(column).unwrap_or(column);
+                format!("{cause}; then {} failed too{reason}", self.columns[step].name)
             }
             None => cause,
         })
