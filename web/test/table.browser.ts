@@ -241,3 +241,37 @@ it("doesn't call a rollback succeeded that has failed within max_failures", asyn
   await expectSummary("3 hosts", "3 failed", "0 succeeded");
   await picture(page, "table-failed-rollback");
 });
+
+it("names the hosts that have failed in a run that succeeded, whatever the filter", async () => {
+  const each = { for_each: ["host:web01", "host:web02", "host:web03"], max_failures: 1, batch: "100%" };
+  const check = { name: "check", host: "{{ item }}", env: { NAME: "{{ item | host_name }}" } };
+  const steps = [{ ...each, ...check, run: 'test "$NAME" != web02' }];
+  await call(api, "POST", "/actions", { pack: "ops", name: "tolerant", steps });
+  const { id, status } = await finished(api, (await start(api, "ops.tolerant", {})).id);
+  expect(status).toBe("succeeded");
+  await open(`/executions/${id}?state=succeeded`);
+  await region("Tolerated failures").getByText("The run succeeded, but 1 of 3 hosts failed.").waitFor();
+  await region("Tolerated failures").getByText("check failed on web02.").waitFor();
+  await picture(page, "table-tolerated-failures");
+});
+
+it("doesn't call a host rolled back whose own cleanup has failed", async () => {
+  await call(api, "POST", "/actions", {
+    pack: "ops",
+    name: "balancer",
+    steps: [{ name: "set", run: "exit 4" }],
+  });
+  const patch = {
+    name: "patch",
+    for_each: ["host:web01", "host:web02"],
+    steps: [{ name: "upgrade", host: "{{ item }}", run: "exit 3" }],
+    on_failure: [{ name: "restore", host: "{{ item }}", run: "date" }],
+    finally: [{ name: "enable", action: "ops.balancer" }],
+  };
+  await call(api, "POST", "/actions", { pack: "ops", name: "drained", steps: [patch] });
+  await open(`/executions/${(await finished(api, (await start(api, "ops.drained", {})).id)).id}`);
+  await region("Cause").getByRole("heading", { name: "Cleanup enable › set failed on 1 host." }).waitFor();
+  await page.getByRole("row", { name: /web01.*Failed, cleanup failed/ }).waitFor();
+  await page.getByText("of these, 1 with a failed cleanup").waitFor();
+  await picture(page, "table-failed-cleanup");
+});

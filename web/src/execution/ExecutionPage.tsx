@@ -1,6 +1,6 @@
 import { keepPreviousData, useQuery, useQueryClient } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
-import { type ReactNode, useEffect } from "react";
+import { lazy, type ReactNode, Suspense, useEffect } from "react";
 import type { Row } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { isCompleted, isFailed, wordFor } from "../api/status.ts";
@@ -18,12 +18,16 @@ import { Reruns } from "./Reruns.tsx";
 import type { RunSearch } from "./search.ts";
 import { StepWordContext, stepWordOf } from "./stepWord.ts";
 import { type Layout, Tasks } from "./Tasks.tsx";
-import { hasFailedCleanup } from "./table/failures.ts";
+import { hasFailedCleanup, hasFailures } from "./table/failures.ts";
 import { useTable } from "./table/useTable.ts";
 import { NO_PATH, useDecisive } from "./useDecisive.ts";
 import { useHasResult } from "./useHasResult.ts";
 import { useRunEvents } from "./useRunEvents.ts";
 import "./execution.css";
+
+const ToleratedFailures = lazy(async () => ({
+  default: (await import("./table/ToleratedFailures.tsx")).ToleratedFailures,
+}));
 
 const route = getRouteApi("/executions/$id");
 
@@ -98,6 +102,11 @@ function Run({ raw }: { raw: RawExecution }): ReactNode {
             table={tableQuery.data}
             isBrief={hasFailedRows || !isLayoutKnown}
           />
+        )}
+        {row.status === "succeeded" && tableQuery.data && hasFailures(tableQuery.data) && (
+          <Suspense>
+            <ToleratedFailures row={row} />
+          </Suspense>
         )}
         {row.isWorkflow && isLayoutKnown && !isCleanupShown && <Cleanup row={row} table={tableQuery.data} />}
         <Files id={row.id} status={row.status} />

@@ -5,9 +5,10 @@ import { HostLink } from "../HostLinks.tsx";
 import { taskTitle } from "../rerunChoices.ts";
 import type { RunSearch } from "../search.ts";
 import { Cell } from "./Cell.tsx";
+import { nounOf, stepName } from "./names.ts";
 import { StateIcon } from "./StateIcon.tsx";
 import { useCellKeys } from "./useCellKeys.ts";
-import { hasRollback, nounOf, outcomeText } from "./words.ts";
+import { hasRollback, outcomeText } from "./words.ts";
 
 /** A row for each item of a page, and a column for each step that runs per item. */
 export function Rows({ table, search }: { table: Table; search: RunSearch }): ReactNode {
@@ -83,10 +84,11 @@ function Above({ column: { group, cleanup } }: { column: TableColumn }): ReactNo
 }
 
 function Causes({ row, columns, span }: { row: TableRow; columns: TableColumn[]; span: number }): ReactNode {
-  const causes = columns.flatMap(({ path, name }, index) => {
+  const causes = columns.flatMap((column, index) => {
+    const { path } = column;
     const cell = row.cells[index];
     const cause = (path === row.step && row.cause) || (!cell?.is_allowed && cell?.cause);
-    return cause ? [{ path, name, cause }] : [];
+    return cause ? [{ path, name: stepName(column), cause }] : [];
   });
   if (causes.length === 0 && row.cause) {
     causes.push({ path: "", name: taskTitle(row.step ?? ""), cause: row.cause });

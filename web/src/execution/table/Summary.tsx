@@ -1,8 +1,9 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { ROW_STATES, type RowState, rowCount, type Table } from "../../api/table.ts";
+import { nounOf } from "./names.ts";
 import { StateIcon } from "./StateIcon.tsx";
-import { failuresText, nounOf, STATE_WORDS } from "./words.ts";
+import { failuresText, STATE_WORDS } from "./words.ts";
 
 /** The number of rows in each state. Each is a link that shows only these rows. */
 export function Summary({ table, selected }: { table: Table; selected: RowState | undefined }): ReactNode {

@@ -6,9 +6,9 @@ import { useSettled } from "../../ui/useSettled.ts";
 import { taskTitle } from "../rerunChoices.ts";
 import type { RunSearch } from "../search.ts";
 import { Cell } from "./Cell.tsx";
+import { nounOf } from "./names.ts";
 import { Rows } from "./Rows.tsx";
 import { Summary } from "./Summary.tsx";
-import { nounOf } from "./words.ts";
 import "./table.css";
 
 interface Props {

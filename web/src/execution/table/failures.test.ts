@@ -45,3 +45,8 @@ it("adds to a headline only if there is more than its failure", () => {
     "The state of 1 item is unknown.",
   ]);
 });
+
+it("names the cleanup step that has called a failed step", () => {
+  const set = { ...column("patch.enable.set", { failed: 1 }, "finally"), cleanup_step: "enable" };
+  expect(furtherFailures(tableOf({ failed: 1 }, [set]))).toEqual(["Cleanup enable › set failed on 1 host."]);
+});

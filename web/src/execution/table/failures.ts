@@ -1,10 +1,10 @@
 /** The failures in a table, in words. They can lie within `max_failures`, where the status of a step doesn't show them. */
 import { rowCount, type Table, type TableColumn } from "../../api/table.ts";
-import { nounOf } from "./words.ts";
+import { nounOf, stepName } from "./names.ts";
 
-const numberText = (count: number): string => count.toLocaleString("en");
+export const numberText = (count: number): string => count.toLocaleString("en");
 
-function rowsText(table: Table, count: number): string {
+export function rowsText(table: Table, count: number): string {
   return `${numberText(count)} ${nounOf(table).toLowerCase()}${count === 1 ? "" : "s"}`;
 }
 
@@ -26,6 +26,11 @@ export function stepFailures(table: Table, step: string): string {
   return texts.join(", ");
 }
 
+/** Returns `true` if a step has failed for any row, or may have. */
+export function hasFailures({ counts, columns }: Table): boolean {
+  return Boolean(counts.failed) || columns.some(({ counts }) => counts.failed || counts.unknown);
+}
+
 /** Returns `true` if a step of a cleanup has failed for any row, or may have. */
 export function hasFailedCleanup(table: Table): boolean {
   return table.columns.some(column => column.cleanup && columnText(table, column));
@@ -42,7 +47,7 @@ export function furtherFailures(table: Table): string[] {
     rollback_failed > 0 && `The rollback failed on ${rowsText(table, rollback_failed)}.`,
     ...otherCleanups.map(column => {
       const text = columnText(table, column);
-      return text && `Cleanup ${column.name} ${text}.`;
+      return text && `Cleanup ${stepName(column)} ${text}.`;
     }),
     isSeveral && unreached > 0 && `${rowsText(table, unreached)} couldn't be reached.`,
     isSeveral && unknown > 0 && `The state of ${rowsText(table, unknown)} is unknown.`,

@@ -23,3 +23,16 @@ it("counts the outcomes of the failed rows", () => {
   expect(failuresText({ failures })).toBe("of these, 1 rolled back, 2 with a failed rollback");
   expect(failuresText({ failures: { rolled_back: 0, rollback_failed: 0, unreached: 0 } })).toBeUndefined();
 });
+
+it("says that a cleanup has failed, unless the rollback has too", () => {
+  const text = (rollback?: CellState) =>
+    outcomeText(
+      { name: "web1", is_host: true, state: "failed", rollback, failed_cleanup: "enable", cells: [] },
+      true,
+    );
+  expect(text()).toBe("Failed, cleanup failed");
+  expect(text("unknown")).toBe("Failed, cleanup failed");
+  expect(text("failed")).toBe("Failed, rollback failed");
+  const failures = { rolled_back: 1, rollback_failed: 0, cleanup_failed: 2, unreached: 0 };
+  expect(failuresText({ failures })).toBe("of these, 1 rolled back, 2 with a failed cleanup");
+});

@@ -23,11 +23,13 @@ const ROLLBACK_WORDS: Record<CellState, string> = {
 };
 
 /** Returns the state of a row, with that of its rollback. `hasRollback` says that the run has rolled back any row. */
-export function outcomeText({ state, rollback, is_unreached }: TableRow, hasRollback: boolean): string {
+export function outcomeText(row: TableRow, hasRollback: boolean): string {
+  const { state, rollback, failed_cleanup, is_unreached } = row;
   const word = STATE_WORDS[state];
   if (state === "not_started") return `${word}, untouched`;
   if (state === "rolled_back") return word;
   if (is_unreached) return `${word}, never reached`;
+  if (failed_cleanup && rollback !== "failed") return `${word}, cleanup failed`;
   if (rollback) return `${word}, ${ROLLBACK_WORDS[rollback]}`;
   return hasRollback && ["failed", "incomplete", "succeeded"].includes(state)
     ? `${word}, not rolled back`
@@ -44,12 +46,9 @@ export function failuresText({ failures }: Pick<Table, "failures">): string | un
   const all = [
     [failures.rolled_back, "rolled back"],
     [failures.rollback_failed, "with a failed rollback"],
+    [failures.cleanup_failed, "with a failed cleanup"],
     [failures.unreached, "never reached"],
   ] as const;
   const parts = all.flatMap(([count, words]) => (count ? [`${count.toLocaleString("en")} ${words}`] : []));
   return parts.length > 0 ? `of these, ${parts.join(", ")}` : undefined;
-}
-
-export function nounOf(table: Table): "Host" | "Item" {
-  return table.has_only_hosts ? "Host" : "Item";
 }

@@ -1,0 +1,10 @@
+import type { Table, TableColumn } from "../../api/table.ts";
+
+export function nounOf(table: Table): "Host" | "Item" {
+  return table.has_only_hosts ? "Host" : "Item";
+}
+
+/** Returns the name of a step, after that of the cleanup step which has called or contains it. */
+export function stepName({ cleanup_step, name }: TableColumn): string {
+  return cleanup_step ? `${cleanup_step} › ${name}` : name;
+}
