@@ -84,6 +84,7 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
   const loadSamples = useSamples(search.run);
   const editor = useEditor({
     label: `Source of ${ref}`,
+    pack,
     text: workflow.text,
     isReadOnly,
     onUpdate,

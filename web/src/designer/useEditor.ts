@@ -4,8 +4,10 @@ import { useQueryClient } from "@tanstack/react-query";
 import { type RefObject, useCallback, useEffect, useRef, useState } from "react";
 import { getActionFileSchema } from "../api/fileSchemas.ts";
 import { actionQuery, useLoadActions } from "../catalog/actions.ts";
+import { treeQuery } from "../catalog/packs.ts";
 import { type Change, EditRefused } from "../definitions/changes.ts";
 import type { Source } from "../definitions/source.ts";
+import { usePermissions } from "../permissions.ts";
 import type { Analysis } from "./analysis/analyze.ts";
 import { changesOf } from "./editor/document.ts";
 import { createEditor } from "./editor/editor.ts";
@@ -17,6 +19,7 @@ export type Edit = (make: (source: Source) => Change | Change[]) => boolean;
 
 interface Options {
   label: string;
+  pack: string;
   text: string;
   isReadOnly: boolean;
   /** Called for every change of the text or the selection. */
@@ -45,10 +48,15 @@ export function useEditor(options: Options): Editor {
   const host = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>(null);
   const loadActions = useLoadActions();
-  const latest = useRef({ ...options, loadActions });
+  const [canViewPack] = usePermissions([{ permission: "pack_view", uid: `pack:${options.pack}` }]) ?? [];
+  const loadPackFiles = async (): Promise<string[]> => {
+    const tree = canViewPack ? await client.fetchQuery(treeQuery(options.pack)) : null;
+    return tree?.files.map(file => file.path) ?? [];
+  };
+  const latest = useRef({ ...options, loadActions, loadPackFiles });
   const [refusal, setRefusal] = useState<string | null>(null);
   useEffect(() => {
-    latest.current = { ...options, loadActions };
+    latest.current = { ...options, loadActions, loadPackFiles };
   });
   useEffect(() => {
     if (!host.current) return;

@@ -12,13 +12,24 @@ step:
   required: [name]
   oneOf: [{required: [run]}, {required: [action]}, {required: [approve]}, {required: [steps]}]
   additionalProperties: false
+  dependencies:
+    action: {properties: &no_script {host: false, sudo: false, secret: false, env: false, files: false}}
+    steps: {properties: {<<: *no_script, input: false}}
+    approve:
+      properties: {<<: *no_script, input: false, for_each: false, retry: false, timeout: false, allow_failure: false}
+    batch: [for_each]
+    max_failures: [for_each]
+    on_failure: [steps]
+    finally: [steps]
   properties:
     name: {description: "Name of the step, unique in the file.", type: string, pattern: "^[A-Za-z_][A-Za-z0-9_]*$"}
     if: {description: An expression. The step is skipped if it is false., type: [string, boolean]}
     run: {description: "A script, which is never a template. Pass values in env.", type: string}
     action: {description: Ref of the action to run., type: string}
     approve: {description: "Waits for a person, with the parameters of core.approve.", type: [object, "null"]}
-    steps: {description: "A nested list, one level deep.", <<: *list}
+    steps:
+      description: A nested list, one level deep.
+      <<: &nested {type: array, minItems: 1, items: {allOf: [{$ref: "#/definitions/step"}], properties: {steps: false}}}
     host: {description: "The host on which the script runs. Without it, that is the node.", type: string}
     sudo: {description: Runs the script as root., type: boolean}
     secret: {description: "Masks and encrypts the script's output and files. Only later steps get them.", type: boolean}
@@ -38,5 +49,5 @@ step:
         delay: {description: "Time before each of them, such as 30s.", type: [integer, string]}
     timeout: {description: "Time limit for all items and retries, such as 30m.", type: [string, integer]}
     allow_failure: {description: Lets the list continue if the step fails., type: boolean}
-    on_failure: {description: "Beside a nested list: steps that run for each item that has failed.", <<: *list}
-    finally: {description: "Beside a nested list: steps that run last for each item that has started.", <<: *list}
+    on_failure: {description: "Beside a nested list: steps that run for each item that has failed.", <<: *nested}
+    finally: {description: "Beside a nested list: steps that run last for each item that has started.", <<: *nested}

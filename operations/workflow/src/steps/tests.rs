@@ -121,3 +121,22 @@ fn schema_has_the_keys_of_the_parser() {
     assert_eq!(keys(&schema), FIELDS);
     assert_eq!(keys(&schema["step"]), syntax::step_keys());
 }
+
+#[test]
+fn schema_rules_out_the_keys_that_the_parser_refuses_for_a_kind() {
+    let schema = pycompat::yaml::load(SCHEMA).unwrap();
+    let dependencies = &schema["step"]["dependencies"];
+    let kinds = [("run", "x"), ("action", "core.noop"), ("approve", "{}"), ("steps", "[{name: c, run: x}]")];
+    let others =
+        syntax::step_keys().into_iter().filter(|key| *key != "name" && kinds.iter().all(|(kind, _)| kind != key));
+    for key in others {
+        for (kind, body) in kinds {
+            let lacks_another = dependencies[key].as_array().is_some_and(|needed| needed.iter().any(|it| it != kind));
+            let is_ruled_out = lacks_another || dependencies[kind]["properties"][key] == false;
+            let found = faults(&format!("{{name: b, {kind}: {body}, {key}: null}}"));
+            let is_refused =
+                ["can't have", "needs \"for_each\"", "belongs beside"].iter().any(|text| found.contains(text));
+            assert_eq!(is_ruled_out, is_refused, "{key} beside {kind}: {found}");
+        }
+    }
+}

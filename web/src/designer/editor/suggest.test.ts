@@ -1,5 +1,7 @@
 import { Text } from "@codemirror/state";
 import { expect, it } from "vitest";
+import { parse } from "yaml";
+import SCHEMA from "../../../../operations/workflow/src/steps/schema.yaml?raw";
 import { analyze } from "../analysis/analyze.ts";
 import { type Known, keysAround, suggest } from "./suggest.ts";
 
@@ -22,6 +24,7 @@ const known: Known = {
   analysis: analyze(TEXT).analysis,
   loadSamples: async () => ({}),
   parametersOf: async action => [{ label: `parameter of ${action}` }],
+  loadPackFiles: async () => ["files/pins", "pack.yaml"],
   loadFileSchema: async () => ({
     properties: { name: {}, runner_type: {}, steps: { items: { $ref: "#/definitions/step" } } },
     // biome-ignore lint/suspicious/noThenProperty: a keyword of JSON Schema
@@ -82,8 +85,62 @@ it("takes the keys of steps from the node's schema", async () => {
     const found = await suggest(Text.of(text.split("\n")), text.length, ofSteps);
     return found?.options.map(option => option.label).join("");
   };
-  expect(await keys("n")).toBe("name: steps: ");
+  expect(await keys("n")).toBe("name: ");
   expect(await keys("    i")).toBe("invented: env: steps: ");
   expect(await keys("    steps:\n      - invented:\n          i")).toBe("inner: ");
   expect(await keys("    env:\n      A")).toBeUndefined();
+});
+
+/** Returns what the schema of steps allows at the `|` of a file's second step. */
+async function offered(step: string): Promise<string[]> {
+  const { properties, step: definition } = parse(SCHEMA, { merge: true });
+  const start = "steps:\n  - name: first\n    for_each: [a]\n    run: date\n";
+  const text = `${start}${step}\n  - name: last\n    approve:\n`;
+  const found = await suggest(Text.of(text.replace("|", "").split("\n")), text.indexOf("|"), {
+    ...known,
+    analysis: analyze(start).analysis,
+    loadFileSchema: async () => ({ properties, definitions: { step: definition } }),
+  });
+  return found?.options.map(option => option.label.replace(": ", "")) ?? [];
+}
+
+it.each([
+  ["  - name: b\n    action: core.noop\n    |", "if input for_each retry timeout allow_failure"],
+  ["  - name: b\n    |\n\n# why\n    approve:\n      title: Go?", "if"],
+  ["  - |\n    approve:", "name if"],
+  [
+    "  - name: b\n    run: >-\n      steps: 1\n    for_each: [a]\n    s|",
+    "if host sudo secret env files input batch max_failures retry timeout allow_failure",
+  ],
+  [
+    "  - name: b\n    steps:\n    - name: c\n      run: date\n    |",
+    "if for_each retry timeout allow_failure on_failure finally",
+  ],
+  [
+    "  - name: b\n    secret: true\n    |",
+    "if run host sudo env files input for_each retry timeout allow_failure",
+  ],
+  [
+    "  - name: b\n    finally:\n      - name: c\n        |",
+    "if run action approve host sudo secret env files input for_each retry timeout allow_failure",
+  ],
+])("offers only the keys that fit in %j", async (step, keys) => {
+  expect((await offered(step)).join(" ")).toBe(keys);
+});
+
+it("offers the pack's files as the values of a step's files", async () => {
+  for (const step of [
+    "  - name: b\n    files:\n      PINS: files/|",
+    '  - name: b\n    files: {KEY: "{{ key }}", PINS: "|"}',
+    "  - name: b\n    finally:\n      - {name: c, files: {PINS: fi|}}",
+  ]) {
+    expect(await offered(step), step).toEqual(["files/pins", "pack.yaml"]);
+  }
+  for (const step of [
+    "  - name: b\n    files:\n      PI|",
+    "  - name: b\n    input:\n      files:\n        a: fi|",
+    "  - {name: b, files: {PINS: files/pins}, host: w|}",
+  ]) {
+    expect(await offered(step), step).toEqual([]);
+  }
 });

@@ -14,6 +14,7 @@ export interface Known extends StepSources {
 }
 
 const widthOf = (line: string): number => /^ *(?:- +)*/.exec(line)?.[0].length ?? 0;
+const keyOf = (line: string): string | undefined => /^ *(?:- +)*["']?([\w-]+)["']?:/.exec(line)?.[1];
 
 /** Returns the names of the entries around a place, the nearest first. Only the lines up to the last one asked for are read. */
 export function* keysAround(text: Text, at: number): Generator<string> {
@@ -22,11 +23,25 @@ export function* keysAround(text: Text, at: number): Generator<string> {
   for (let number = line.number - 1; number > 0 && width > 0; number--) {
     const above = text.line(number).text;
     const aboveWidth = widthOf(above);
-    const key = aboveWidth < width && /^ *(?:- +)*["']?([\w-]+)["']?:/.exec(above)?.[1];
+    const key = aboveWidth < width && keyOf(above);
     if (!key) continue;
     width = aboveWidth;
     yield key;
   }
+}
+
+/** Returns the keys on the other lines of the mapping at a place. While a key is being typed, the text isn't YAML. */
+export function keysBeside(text: Text, at: number): string[] {
+  const own = text.lineAt(at);
+  const width = widthOf(text.sliceString(own.from, at));
+  const isOutdented = (line: string): boolean => /^ *[^ #]/.test(line) && line.search(/[^ ]/) < width;
+  // A dash before a key begins the mapping.
+  let first = own.number;
+  while (first > 1 && !isOutdented(text.line(first).text)) first--;
+  let last = own.number;
+  while (last < text.lines && !isOutdented(text.line(last + 1).text)) last++;
+  const lines = [...text.iterLines(first, last + 1)].filter((_, index) => first + index !== own.number);
+  return lines.flatMap(line => (widthOf(line) === width && keyOf(line)) || []);
 }
 
 function siteAt(text: Text, at: number): Site {
@@ -46,7 +61,7 @@ export async function suggest(text: Text, at: number, known: Known): Promise<Sug
 
   if (known.analysis?.language === "steps" && !/^\s*action:/.test(line)) {
     const around = [...keysAround(text, at)].reverse();
-    return suggestInSteps({ at, line, around }, known.analysis, known);
+    return suggestInSteps({ at, line, around, beside: keysBeside(text, at) }, known.analysis, known);
   }
   if (known.analysis && isInExpression(line)) {
     const site = siteAt(text, at);

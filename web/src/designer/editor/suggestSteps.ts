@@ -1,7 +1,10 @@
 import type { FileSchema } from "../../api/fileSchemas.ts";
+import { CLEANUP_SECTIONS } from "../../catalog/cleanup.ts";
 import type { Analysis, TaskDetail } from "../analysis/analyze.ts";
 import type { Suggestion, Suggestions } from "../expressions/complete.ts";
 import { keysBelow } from "./schemaKeys.ts";
+
+const STEP_LISTS: string[] = ["steps", ...CLEANUP_SECTIONS];
 
 interface Cursor {
   at: number;
@@ -9,6 +12,8 @@ interface Cursor {
   line: string;
   /** The keys of the entries around the line, the outermost first. */
   around: string[];
+  /** The other keys of the line's mapping. */
+  beside: string[];
 }
 
 /** What the node knows about steps. */
@@ -16,14 +21,17 @@ export interface StepSources {
   /** Returns the names of an action's parameters, each with what it is for. */
   parametersOf: (action: string) => Promise<Suggestion[]>;
   loadFileSchema: () => Promise<FileSchema>;
+  /** Returns the paths of the files of the workflow's pack. */
+  loadPackFiles: () => Promise<string[]>;
 }
 
 /** Returns what fits at a place in a list of steps. */
 export async function suggestInSteps(
-  { at, line, around }: Cursor,
+  cursor: Cursor,
   analysis: Analysis,
-  { parametersOf, loadFileSchema }: StepSources,
+  { parametersOf, loadFileSchema, loadPackFiles }: StepSources,
 ): Promise<Suggestions | null> {
+  const { at, line, around, beside } = cursor;
   const within = around.at(-1);
   if (within === "run" || /^[ -]*run:/.test(line)) return null;
   const begun = analysis.tasks.filter(step => step.from <= at);
@@ -37,14 +45,29 @@ export async function suggestInSteps(
       options: names.filter(name => name.startsWith(typed)).map(label => ({ label })),
     };
   }
+  const file = typedFile(cursor);
+  if (file !== undefined) {
+    return { typed: file.length, options: (await loadPackFiles()).map(label => ({ label })) };
+  }
   const typed = /^[ -]*(\w*)$/.exec(line)?.[1];
   if (typed === undefined) return null;
   const { action, data } = begun.at(-1) ?? {};
   const takesParameters = action && (within === "approve" || (within === "input" && data?.action));
-  const options = takesParameters ? await parametersOf(action) : keysBelow(await loadFileSchema(), around);
+  const options = takesParameters
+    ? await parametersOf(action)
+    : keysBelow(await loadFileSchema(), around, beside);
   return options.length > 0
     ? { typed: typed.length, options: options.map(option => ({ ...option, label: `${option.label}: ` })) }
     : null;
+}
+
+/** Returns the start of the path at the cursor, if that is at a value of a step's `files`. */
+function typedFile({ line, around }: Cursor): string | undefined {
+  const isInline = /\bfiles: *\{[^}]*$/.test(line.replace(/\{\{.*?\}\}/g, ""));
+  if (!isInline && around.at(-1) !== "files") return undefined;
+  const lists = isInline ? around : around.slice(0, -1);
+  if (lists.length === 0 || !lists.every(key => STEP_LISTS.includes(key))) return undefined;
+  return /\w: +["']?([\w./-]*)$/.exec(line)?.[1];
 }
 
 function namesBelow([root, name, ...rest]: string[], earlier: TaskDetail[], parameters: string[]): string[] {
