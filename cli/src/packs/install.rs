@@ -1,5 +1,7 @@
 //! `st2 pack install`, `update` and `rollback`, which install packs from different sources.
 
+use std::path::Path;
+
 use api::packs::{GetPack, INSTALLED_SOURCE, InstallPacks, PackInstallInput, PackPlan, PlanPacks, UNPINNED};
 use api_client::IntoRequest;
 use clap::{Arg, ArgAction};
@@ -14,7 +16,7 @@ use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::output::{Format, value};
 use crate::pack_progress::follow;
-use crate::terminal::print_line;
+use crate::terminal::{print_line, print_warning};
 
 fn with_common(own: impl IntoIterator<Item = Arg>) -> impl Iterator<Item = Arg> {
     let common = [
@@ -61,6 +63,7 @@ pub fn rollback_command() -> Command {
 async fn install(context: &Context) -> Result<()> {
     let mut sources = Vec::new();
     for pack in context.matches.all("pack") {
+        warn_of_directory(pack).await;
         // Only plain names can be in the index.
         if context.style.format == Format::Human && !upload::is_local(pack) && !pack.contains('/') {
             announce(context, pack).await;
@@ -71,6 +74,24 @@ async fn install(context: &Context) -> Result<()> {
         Error::Failed(text) => Error::Failed(name_directories(text, context.matches.all("pack"), &sources)),
         other => other,
     })
+}
+
+/// Warns if a name in the index or on GitHub is also the path of a pack on this machine.
+async fn warn_of_directory(source: &str) {
+    let path = Path::new(source);
+    if upload::is_local(source) || path.is_absolute() {
+        return;
+    }
+    let manifest = path.join("pack.yaml");
+    if tokio::task::spawn_blocking(move || manifest.is_file()).await.unwrap_or(false) {
+        let meaning = if source.contains('/') { "a remote repository" } else { "a pack in the index" };
+        let local = format!("./{source}");
+        print_warning(&format!(
+            "\"{source}\" names {meaning}, but a local directory of this name exists. To install the directory, run: \
+             st2 pack install {}",
+            pycompat::shell::quote(&local)
+        ));
+    }
 }
 
 /// Replaces the sources of uploads in a message by the directories that the user named.

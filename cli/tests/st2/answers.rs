@@ -93,6 +93,45 @@ fn run_without_permission_to_view_says_that_the_action_started() {
 }
 
 #[test]
+fn async_run_prints_the_text_of_stackstorm_in_every_format() {
+    let server = Server::start(|_, _| Reply::json(&json!({"id": ID, "status": "requested"})));
+    for words in [&["run", "--async", "core.noop"][..], &["run", "--async", "-j", "core.noop"]] {
+        let printed = run(&server, words);
+        assert!(printed.starts_with(&format!("To get the results, execute:\n st2 execution get {ID}\n")), "{printed}");
+    }
+}
+
+#[test]
+fn pack_source_that_is_also_a_directory_keeps_its_meaning_with_a_warning() {
+    let server = Server::start(|_, _| fault(400, "not now"));
+    let home = tempfile::tempdir().unwrap();
+    for directory in ["o2/ops", "shop"] {
+        std::fs::create_dir_all(home.path().join(directory)).unwrap();
+        std::fs::write(home.path().join(directory).join("pack.yaml"), "ref: ops").unwrap();
+    }
+    let install = |source: &str| {
+        text(
+            &st2(home.path(), &server.base)
+                .current_dir(home.path())
+                .args(["pack", "install", source])
+                .output()
+                .unwrap(),
+        )
+    };
+    for source in ["o2/ops", "shop"] {
+        let printed = install(source);
+        let advice = format!("To install the directory, run: st2 pack install ./{source}\n");
+        assert!(printed.split_once("--- stderr").unwrap().1.contains(&advice), "{printed}");
+        let sent = server.requests().into_iter().rfind(|request| request.line.ends_with("/packs/install")).unwrap();
+        assert_eq!(serde_json::from_str::<Value>(&sent.body).unwrap()["packs"], json!([source]));
+    }
+    for source in ["o2/other", "o2", "./o2/ops"] {
+        let printed = install(source);
+        assert!(!printed.contains("local directory"), "{printed}");
+    }
+}
+
+#[test]
 fn pack_is_configured_from_a_file_with_a_mapping() {
     let (server, dir) = (Server::start(|_, _| Reply::json(&json!({"pack": "shop"}))), tempfile::tempdir().unwrap());
     let file = dir.path().join("shop.yaml");
