@@ -11,7 +11,7 @@ let node: TestNode | undefined;
 let pages: Pages | undefined;
 let api: Api;
 
-/** `oscar` may run what is in the pack `acme`, and write actions in `default`, but not follow the event stream. `nina` has no role. */
+/** `oscar` may run what is in the pack `acme`, and write actions in `default`, but not follow the event stream. `nina` and `zoe` have no role. */
 const ROLES = {
   "roles/operator.yaml": {
     name: "operator",
@@ -32,7 +32,7 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
     browser = await launch();
     data = createData();
     node = await startNode(data, { SQUALL_RBAC__ENABLE: "true", SQUALL_SYSTEM__USER_REQUIRED: "false" });
-    defineAccess(data, ROLES, ["olga", "oscar", "nina"]);
+    defineAccess(data, ROLES, ["olga", "oscar", "nina", "zoe"]);
     api = await login(node.base, PASSWORD);
     await run(api, "packs.load", { packs: ["acme"] });
     pages = await servePages(node.base);
@@ -139,6 +139,42 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
     await page.getByText("Nothing to run or approve").waitFor();
     expect(await page.getByRole("region").count()).toBe(0);
     expect(await linksOf(page).allTextContents()).toEqual(["Overview"]);
+    await context.close();
+  });
+
+  it("lets somebody without roles decide if a policy on hosts names them, and leads to nothing else", async () => {
+    await call(api, "POST", "/ssh_keys", { name: "vault" });
+    await call(api, "PUT", "/hosts/vault", { address: "127.0.0.1", port: 1, key: "vault" });
+    const policy = {
+      name: "vault",
+      pack: "default",
+      resource_ref: "host:vault",
+      policy_type: "action.approval",
+    };
+    await call(api, "POST", "/policies", { ...policy, parameters: { users: ["zoe"] } });
+    await start(api, "core.remote", { hosts: "host:vault", cmd: "date" });
+    const { context, page, faults, refused } = await enter("zoe", "/");
+    const question = page.getByRole("region", { name: "Waiting for your decision" }).getByRole("listitem");
+    const path = await question.getByRole("link").getAttribute("href");
+    await linksOf(page).filter({ hasText: "Approvals" }).click();
+    await page.getByText("Protected hosts (1): vault").waitFor();
+    expect(await page.getByRole("main").getByRole("link").count()).toBe(0);
+    await picture(page, "named-approver");
+    await openWhole(page, path ?? "");
+    await page.getByRole("button", { name: "Reject", exact: true }).click();
+    await page.getByText("Rejected by zoe").waitFor();
+    await openWhole(page, "/inquiries");
+    await page.getByRole("region", { name: "History" }).getByRole("link").click();
+    await page.getByRole("article").getByText("Rejected by zoe").waitFor();
+    expect(await page.getByRole("main").getByRole("link").count()).toBe(0);
+    await page.getByRole("button", { name: "More", exact: true }).click();
+    const paths = await linksOf(page).evaluateAll(found =>
+      found.map(link => link.getAttribute("href") ?? ""),
+    );
+    for (const other of [...paths, "/access/users/zoe"]) await openWhole(page, other);
+    expect({ refused, faults }).toEqual({ refused: [], faults: [] });
+    // The browser doesn't report the requests of the worker that follows the event stream.
+    expect(await call(api, "GET", "/audit?user=zoe&outcome=refused")).toEqual([]);
     await context.close();
   });
 

@@ -2,6 +2,7 @@ import { skipToken, useQuery } from "@tanstack/react-query";
 import { type ReactNode, useMemo } from "react";
 import { readTextFile } from "../api/files.ts";
 import type { Inquiry } from "../api/inquiries.ts";
+import { usePermissions } from "../permissions.ts";
 import { Failure } from "../ui/Notice.tsx";
 import { containsDiff, type DiffRun, splitDiff } from "../ui/unifiedDiff.ts";
 
@@ -12,9 +13,14 @@ const RUNS_PER_BLOCK = 200;
 /** The text of an inquiry. Long details of an approval are read from their file; until then, their start is shown. */
 export function Details({ inquiry }: { inquiry: Inquiry }): ReactNode {
   const file = inquiry.approval?.files?.["details.txt"];
+  // An approver may read the file only until the decision, unless they may view the execution.
+  const checks =
+    file && inquiry.completed_at ? [{ permission: "execution_view", uid: `execution:${inquiry.id}` }] : [];
+  const mayRead = usePermissions(checks)?.every(Boolean) ?? false;
   const { data, error, refetch } = useQuery({
     queryKey: ["approval details", inquiry.id],
     queryFn: file ? ({ signal }) => readTextFile(inquiry.id, file, signal) : skipToken,
+    enabled: mayRead,
     staleTime: Number.POSITIVE_INFINITY,
   });
   const text = data ?? inquiry.schema.description;

@@ -59,17 +59,17 @@ export function connect(onMessage: (message: Message) => void): () => void {
     changed.set(row.id, row);
     batch ??= setTimeout(flush, BATCH_INTERVAL);
   };
-  /** Goes on after the stream was refused. */
-  const recover = async (): Promise<void> => {
+  /** Opens the stream after a delay, unless the node would refuse it: each refusal is in the audit log. */
+  const follow = async (delay: number): Promise<void> => {
     const isAllowed = await mayFollow();
     if (isOver) return;
     if (isAllowed) {
-      reconnect = setTimeout(open, RECONNECT_DELAY);
+      reconnect = setTimeout(open, delay);
       return;
     }
     onMessage({ kind: "state", isLive: true });
     onMessage({ kind: "lost" });
-    reconnect = setTimeout(() => void recover(), READ_INTERVAL);
+    reconnect = setTimeout(() => void follow(0), READ_INTERVAL);
   };
   const open = (): void => {
     const events = [...EVENTS, COLLECTION_EVENT];
@@ -92,10 +92,10 @@ export function connect(onMessage: (message: Message) => void): () => void {
     source.onerror = () => {
       onMessage({ kind: "state", isLive: false });
       // The browser tries again by itself, unless the answer was an error.
-      if (source?.readyState === EventSource.CLOSED) void recover();
+      if (source?.readyState === EventSource.CLOSED) void follow(RECONNECT_DELAY);
     };
   };
-  open();
+  void follow(0);
   return () => {
     isOver = true;
     source?.close();
