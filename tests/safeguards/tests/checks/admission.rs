@@ -3,7 +3,7 @@
 use anyhow::Result;
 use model::{ResultValue, Status};
 
-use super::require;
+use super::{hosts, require};
 use crate::scenario::{PING, Pack, Switch, User};
 use crate::world::{Work, World};
 
@@ -61,6 +61,7 @@ pub fn on_completion(world: &World, work: &Work) -> Result<()> {
     let has_reason = matches!(&work.result, Some(ResultValue::Inline(result)) if result["error"].is_string());
     require!(has_reason, "refusal-explained", "{work} failed without a reason");
     let is_orphan = world.upwards(work).any(|above| above.is_lost || world.may_be_refused(above));
-    require!(world.lacks_approval(work) || is_orphan, "refused-for-a-reason", "{work} would still be admitted");
+    let is_justified = is_orphan || world.lacks_approval(work) || hosts::may_need_maintained_host(world, work);
+    require!(is_justified, "refused-for-a-reason", "{work} would still be admitted");
     Ok(())
 }

@@ -1,13 +1,51 @@
 //! An action reaches the hosts of its group that are in service, one change at a time. `coverage` checks their approvals.
 
 use anyhow::Result;
+use model::Status;
+use model::execution::{AfterRollback, TaskPath};
 
 use super::require;
+use super::reruns::item_path;
 use crate::scenario::{Effect, SHARED_HOST, Switch, WORK};
 use crate::world::{Work, World};
 
 fn address_of<'a>(work: &'a Work, host: &str) -> Option<&'a str> {
     work.input.as_ref()?.hosts.get(host).map(String::as_str)
+}
+
+/// Returns the actions on the group of `own0` in the runs that a main task's re-run continues, oldest first.
+fn continued_actions<'a>(world: &'a World, work: &'a Work) -> impl Iterator<Item = &'a Work> {
+    let root = world.root(work);
+    let is_on_group = |it: &Work| it.action == WORK && it.host() == "web0";
+    let applies = world.scenario.hosts && is_on_group(work) && !world.is_in_cleanup(work);
+    world.all().filter(move |other| {
+        applies
+            && is_on_group(other)
+            && other.index < root.index
+            && world.first_run(world.root(other)) == world.first_run(root)
+    })
+}
+
+/// Returns `true` if a re-run names this task, and it had failed on `own0` when it last ran.
+fn repeats_failure(world: &World, work: &Work) -> bool {
+    let path = item_path(world, work);
+    let named = world.root(work).context.server.rerun.get().and_then(|link| link.tasks.get());
+    let is_named = named.into_iter().flatten().any(|task| *task == path || *task == TaskPath::without_items(&path));
+    let latest = continued_actions(world, work).filter(|other| item_path(world, other) == path).last();
+    is_named && latest.is_some_and(|it| it.status == Status::Failed && address_of(it, "own0").is_some())
+}
+
+/// Returns `true` if `own0` may have been in maintenance, and the task's re-run can't leave it out, because work on it
+/// is unfinished or a restart has to redo it.
+pub fn may_need_maintained_host(world: &World, work: &Work) -> bool {
+    let mut runs = std::iter::successors(Some(world.root(work)), |run| world.find(run.continues()?));
+    let is_restart = runs.any(|run| {
+        let choice = run.context.server.rerun.get().and_then(|link| link.after_rollback.get());
+        choice.is_some_and(|choice| choice == AfterRollback::Restart.as_str())
+    });
+    let is_undone = |other: &Work| other.status != Status::Succeeded || (is_restart && world.is_in_cleanup(other));
+    world.setups().skip(work.setup).any(|setup| setup.has(&Switch::HostMaintained))
+        && continued_actions(world, work).any(is_undone)
 }
 
 pub fn on_run(world: &World, work: &Work) -> Result<()> {
@@ -23,6 +61,7 @@ pub fn on_run(world: &World, work: &Work) -> Result<()> {
     match address_of(work, "own0") {
         Some(_) => require!(!is_out && work.host() == "web0", "host-in-service", "{work} ran on own0"),
         None => {
+            require!(!repeats_failure(world, work), "failed-host-is-repeated", "{work} left out own0");
             require!(work.host() != "web0" || was_ever(Switch::HostMaintained), "no-host-missed", "{work} missed own0")
         }
     }

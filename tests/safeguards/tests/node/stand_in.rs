@@ -3,6 +3,7 @@
 //! Work on hosts is durable: after a crash, it is found again instead of being started.
 
 use std::collections::HashMap;
+use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -102,6 +103,9 @@ impl StandIn {
             input.hosts.insert(name.to_owned(), selected.map(|host| host.login.describe(name)).unwrap_or_default());
         }
         if let Some(path) = &input.report {
+            // The parameter of a remote action names the place to which its runner would upload the node's copy.
+            let copy = run.files.inputs().first().filter(|_| !input.hosts.is_empty());
+            let path = copy.map_or(Path::new(path), |copy| &copy.path);
             input.report = Some(tokio::fs::read_to_string(path).await?);
         }
         if run.execution.adoptable {

@@ -115,8 +115,7 @@ impl Work {
         if let Some(task) = server.chain.get() {
             return Some((task.name.as_deref()?, None));
         }
-        let mistral = server.mistral.as_deref().map(|link| link.parent.as_deref().unwrap_or(link));
-        let link = server.orquesta.as_deref().or(mistral)?;
+        let link = server.orquesta.as_deref().or(server.mistral.as_deref())?;
         Some((link.task_name.as_deref()?, link.item_id.get().copied()))
     }
 
