@@ -11,7 +11,7 @@ pub const LABEL_SEPARATOR: &str = " as ";
 pub const MAX_HOSTS: usize = 10_000;
 /// Maximum size of all names. With it, the largest document and its keys still fit into MongoDB's limit.
 const MAX_TOTAL_BYTES: usize = 768 << 10;
-const MAX_NAME_BYTES: usize = 253;
+pub const MAX_NAME_BYTES: usize = 253;
 
 /// Names or addresses as they were written, without users and ports.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,5 +1,6 @@
 //! Registered hosts: their addresses, groups, keys and maintenance.
 
+pub mod address;
 pub mod login_test;
 pub mod plain;
 pub mod protection;

@@ -1,6 +1,7 @@
 //! Hosts that are named without a selector. They keep their own route, but maintenance and locks recognize them.
 
 use super::Host;
+use super::address::canonical;
 use super::selector::HostItem;
 use crate::execution::hosts::{LABEL_SEPARATOR, host_key, host_name};
 
@@ -36,10 +37,19 @@ impl PlainHost {
         std::iter::once(&self.address).chain(&self.label)
     }
 
-    /// Returns `true` if it has the host's name, or its address and port.
+    /// Returns `true` if it has the host's name, or its address and port, in any spelling.
     pub fn is(&self, host: &Host) -> bool {
-        self.names().any(|name| name.eq_ignore_ascii_case(&host.name))
-            || (self.address.eq_ignore_ascii_case(host.address()) && self.port == host.login.port.unwrap_or(SSH_PORT))
+        self.matches(host, |own, registered| canonical(own) == canonical(registered))
+    }
+
+    /// Like [`Self::is`], but only the case may differ. Release 0.5.0 chooses its locks in this way.
+    pub fn is_literally(&self, host: &Host) -> bool {
+        self.matches(host, str::eq_ignore_ascii_case)
+    }
+
+    fn matches(&self, host: &Host, is_same: fn(&str, &str) -> bool) -> bool {
+        self.names().any(|name| is_same(name, &host.name))
+            || (self.port == host.login.port.unwrap_or(SSH_PORT) && is_same(&self.address, host.address()))
     }
 }
 
@@ -54,7 +64,7 @@ mod tests {
             HostSettings { address: Some("fd00::1".to_owned()), port: Some(2222), ..HostSettings::default() };
         let host = Host::new("Web1", crate::Timestamp::default()).with_settings(settings);
         let is_named = |list, port| PlainHost::all_in(list, port).any(|plain| plain.is(&host));
-        for list in ["db,ana@WEB1:7", "[FD00::1]:2222", "192.0.2.1 as web1"] {
+        for list in ["db,ana@WEB1:7", "[FD00::1]:2222", "192.0.2.1 as web1", "web1.", "[fd00:0::01]:2222"] {
             assert!(is_named(list, None), "{list}");
         }
         for list in ["fd00::1", "[fd00::1]:22", "web10", "-host:Web1"] {

@@ -2,9 +2,7 @@
 
 use domain::Services;
 use domain::hosts::protection_gaps::{self, Estate};
-use model::execution::hosts::host_key;
 use model::{Host, Policy};
-use store::{Query, StoreExt};
 
 use crate::http::Result;
 
@@ -16,9 +14,9 @@ pub(super) async fn warnings(services: &Services, old: Option<&Host>, new: Optio
     }
     let mut others = Vec::<Host>::new();
     for host in old.into_iter().chain(new) {
-        for other in services.store.find_all::<Host>(&Query::eq("address", host_key(host.address()))).await? {
+        for other in domain::hosts::known_as(services, &[host.address()]).await?.into_values() {
             if other.name != host.name && others.iter().all(|known| known.name != other.name) {
-                others.push(other.doc);
+                others.push(other);
             }
         }
     }

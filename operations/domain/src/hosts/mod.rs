@@ -8,10 +8,12 @@ pub mod protection_gaps;
 pub mod ssh_keys;
 pub mod trust;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use model::execution::hosts::host_key;
+use model::host::address::{canonical, is_numeric};
 use model::host::selector::{HostItem, Selector};
-use model::{Host, Versioned};
+use model::{Host, Key, Versioned};
 use store::{Batch, Condition, Query, StoreExt};
 
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
@@ -36,6 +38,34 @@ pub async fn named(services: &Services, names: Vec<&str>) -> Result<HostsByName>
     for names in names.chunks(NAMES_PER_QUERY) {
         let ids = names.iter().map(|name| Host::derive_id(name)).collect();
         found.extend(find(services, Query::filter(Condition::IdIn(ids))).await?);
+    }
+    Ok(found)
+}
+
+/// Returns the hosts that have one of these texts as their name or address, in any spelling.
+pub async fn known_as(services: &Services, texts: &[&str]) -> Result<HostsByName> {
+    let mut spellings = BTreeSet::new();
+    let mut addresses = Vec::new();
+    for text in texts {
+        let usual = canonical(text);
+        if is_numeric(text) {
+            addresses.push(usual.clone());
+        } else {
+            spellings.insert(format!("{usual}."));
+        }
+        spellings.extend([host_key(text), usual]);
+    }
+    let mut found = HostsByName::new();
+    if !addresses.is_empty() {
+        let directory = services.catalog.host_directory().await?;
+        let names = addresses.iter().filter_map(|address| directory.unusual.get(address)).flatten();
+        found = named(services, names.map(String::as_str).collect()).await?;
+    }
+    let keys = Vec::from_iter(spellings.into_iter().map(Key::from));
+    for keys in keys.chunks(NAMES_PER_QUERY) {
+        for field in ["name", "address"] {
+            found.extend(find(services, Query::filter(Condition::In(field, keys.to_vec()))).await?);
+        }
     }
     Ok(found)
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::execution::hosts::host_key;
+use model::host::address::canonical;
 use model::host::protection::protecting;
 use model::{Host, Policy};
 
@@ -38,7 +38,7 @@ pub enum Cause {
 }
 
 fn machine(host: &Host) -> (String, u16) {
-    (host_key(host.address()), host.login.port.unwrap_or(SSH_PORT))
+    (canonical(host.address()), host.login.port.unwrap_or(SSH_PORT))
 }
 
 /// Returns `true` if `new` is the policy `old`, or one with the same effect.
@@ -173,7 +173,7 @@ mod tests {
             (&["www1 A prod"], prod.clone(), &[]),
             (&["www1 a test"], prod.clone(), &[(Cause::Removed, "web1")]),
             (&["web1 b prod"], prod.clone(), &[(Cause::Moved, "web1")]),
-            (&["web1 a prod", "www1 a test"], prod.clone(), &[(Cause::SecondName, "www1")]),
+            (&["web1 a prod", "www1 a. test"], prod.clone(), &[(Cause::SecondName, "www1")]),
         ];
         for (hosts, policy, expected) in cases {
             let gaps = between(before, Estate { hosts: &Vec::from_iter(hosts.iter().map(host)), policies: &[policy] });

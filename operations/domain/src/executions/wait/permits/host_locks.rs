@@ -4,13 +4,12 @@
 //! *turn* instead: a permit that only the tasks below that workflow share. So a task can wait for a host that its run
 //! doesn't hold only if it belongs to another team, and [`super::deadlocks`] watches such waits.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use model::execution::hosts::host_key;
 use model::host::plain::PlainHost;
 use model::host::selector::Selector;
-use model::{Execution, GrantedPermit, Host, Id, Key};
-use store::{Condition, Query};
+use model::{Execution, GrantedPermit, Host, Id};
 
 use super::Limit;
 use crate::executions::StoredExecution;
@@ -91,10 +90,14 @@ pub(super) async fn plain_targets(services: &Services, mut plain: Vec<PlainHost>
     plain.dedup();
     plain.truncate(MAX_LOCKED_HOSTS + 1);
     let candidates = Box::pin(candidates(services, &plain)).await?;
+    // All nodes must agree on the keys of an execution.
+    let knows_spellings = services.supports(Feature::LASTING_HOST_LOCKS);
     let target = |item: PlainHost| {
-        let mut keys =
-            BTreeSet::from_iter(candidates.iter().filter(|host| item.is(host)).map(|host| key_of(&host.name)));
-        if keys.is_empty() {
+        let is_locked = |host: &&Host| item.is_literally(host) || (knows_spellings && item.is(host));
+        let locked = Vec::from_iter(candidates.iter().filter(is_locked));
+        let mut keys = BTreeSet::from_iter(locked.iter().map(|host| key_of(&host.name)));
+        // For another spelling, a run that began before the upgrade may still hold this key.
+        if !locked.iter().any(|host| item.is_literally(host)) {
             let hash = Id::of_content(format!("{} {}", item.address, item.port).as_bytes());
             keys.insert(format!("{KEY_PREFIX}:{hash}"));
         }
@@ -115,12 +118,8 @@ async fn keys(services: &Services, execution: &Execution, written: &WrittenHosts
 /// [`MAX_LOCKED_HOSTS`], because a longer list can't be locked anyway.
 pub(crate) async fn candidates(services: &Services, plain: &[PlainHost]) -> Result<Vec<Host>> {
     let items = BTreeSet::from_iter(plain).into_iter().take(MAX_LOCKED_HOSTS + 1);
-    let texts = Vec::from_iter(items.flat_map(PlainHost::names).map(|name| Key::from(host_key(name))));
-    let mut candidates = BTreeMap::<String, Host>::new();
-    for field in ["name", "address"].into_iter().filter(|_| !texts.is_empty()) {
-        candidates.extend(hosts::find(services, Query::filter(Condition::In(field, texts.clone()))).await?);
-    }
-    Ok(candidates.into_values().collect())
+    let texts = Vec::from_iter(items.flat_map(PlainHost::names).map(String::as_str));
+    Ok(hosts::known_as(services, &texts).await?.into_values().collect())
 }
 
 /// Returns the locks of which an execution holds the permit or a turn.
