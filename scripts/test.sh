@@ -30,7 +30,7 @@ declare -A filters=(
         + (package(gateway) & kind(test) & test(/^(fuzz|large_executions|long_lists)::/))
         + test(dashboard_has_data) + test(calling_itself_500_times) + test(outlives_its_token) + test(/^many_sensors::/)
         + test(waiting_run_names_the_host) + test(host_that_stays_unreachable) + test(a_person_releases_a_host)
-        + test(unoptimized_program_is_packaged) + test(real_powershell::)'
+        + test(timeout_of_a_step_ends_a_reboot) + test(unoptimized_program_is_packaged) + test(real_powershell::)'
 )
 filters[main]="not ((${filters[faults]}) + (${filters[operators]}) + (${filters[browser]}) + (${filters[slow]}))"
 if [ "${1:-}" = only ] && [ $# -gt 1 ]; then

@@ -68,7 +68,7 @@ impl<'a> Operation<'a> {
     }
 
     /// Returns `true` if the timeout of a step or a workflow has canceled the execution. A host then ends as it does at
-    /// [`Self::timeout`]. A step's time begins first, so its timeout passes first even if both are equal.
+    /// [`Self::timeout`]. If both are equal, either may pass first.
     pub async fn is_timed_out_from_above(&self) -> bool {
         self.canceled.is_cancelled()
             && *self.is_canceled_by_timeout.get_or_init(|| is_canceled_by_timeout(self.run)).await

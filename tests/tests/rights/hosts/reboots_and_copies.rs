@@ -161,7 +161,10 @@ async fn timeout_of_a_step_ends_a_reboot_or_a_copy_like_their_own() -> Result<()
         ("copy", "core.copy", copy, "web2", "didn't finish before the timeout of its step"),
     ];
     for (name, action, input, ..) in &cases {
-        fleet.steps(name, json!({"steps": [{"name": name, "action": action, "input": input, "timeout": "15s"}]}))?;
+        // Otherwise the action gets the step's timeout, and either may pass first.
+        let mut input = input.clone();
+        input["timeout"] = 3600.into();
+        fleet.steps(name, json!({"steps": [{"name": name, "action": action, "input": input, "timeout": "30s"}]}))?;
         fleet.policy(name, "action.concurrency.host")?;
     }
     fleet.st2("pack install ./ops")?;
@@ -171,7 +174,7 @@ async fn timeout_of_a_step_ends_a_reboot_or_a_copy_like_their_own() -> Result<()
         runs.push(fleet.admin.run(&format!("ops.{name}"), json!({})).await?);
     }
     for (id, (.., host, error)) in runs.iter().zip(cases) {
-        assert_eq!(fleet.admin.finished(id, TEST_TIMEOUT).await["status"], "failed");
+        assert_eq!(fleet.admin.finished(id, 4 * TEST_TIMEOUT).await["status"], "failed");
         let children = fleet.admin.get(&format!("/v1/executions/{id}/children")).await?;
         let step = fleet.admin.finished(children[0]["id"].as_str().context("a step")?, TEST_TIMEOUT).await;
         assert_eq!(step["status"], "timeout", "{step:#}");
