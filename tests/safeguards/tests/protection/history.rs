@@ -1,4 +1,5 @@
-//! What administrators, approvers and the hosts have seen, in order. It has none of the node's own records of consent.
+//! The events that administrators, approvers and the hosts have seen, in order. The node's own records of
+//! consent aren't among them.
 
 use std::collections::BTreeSet;
 

@@ -36,7 +36,7 @@ pub struct Scenario {
     pub expected: Option<Expected>,
 }
 
-/// What must have happened after the last step.
+/// The outcome that is required after the last step.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Expected {

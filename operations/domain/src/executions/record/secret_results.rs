@@ -38,7 +38,7 @@ pub(crate) struct Withheld {
     pub is_refused: bool,
 }
 
-/// Who gets a result in clear.
+/// The reader of a result in plaintext.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reader {
     Workflow,

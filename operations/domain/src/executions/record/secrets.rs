@@ -43,7 +43,7 @@ pub struct ExecutionSecrets {
     /// The paths of the secret settings that parameters have taken as their defaults.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) defaults: BTreeMap<String, String>,
-    /// What the masks in the stored result hide.
+    /// The values that the masks in the stored result hide.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) result: Option<WithheldParts>,
 }
