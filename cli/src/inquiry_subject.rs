@@ -11,6 +11,20 @@ use crate::{choices, execution_files};
 /// Maximum number of files that the notes name.
 const MAX_FILES: usize = 20;
 
+/// For the question of a policy on hosts, shows the policy and the hosts. The table leaves out the schema, which only
+/// repeats the notes.
+pub fn add_protection(context: &Context, inquiry: &mut Value, order: &mut Vec<&str>) {
+    let Some(protection) = inquiry.get("protection").cloned() else { return };
+    if context.style.format != Format::Human {
+        order.push("protection");
+        return;
+    }
+    inquiry["policy"] = protection["policy"].clone();
+    inquiry["protected_hosts"] = model::texts(protection.get("hosts")).join(", ").into();
+    order.retain(|name| *name != "schema");
+    order.extend(["policy", "protected_hosts"]);
+}
+
 /// Prints the notes to standard error, without what the user may not view. For the inquiries that StackStorm has too, only
 /// people at a terminal get them.
 pub async fn explain(context: &Context, inquiry: &Value) {

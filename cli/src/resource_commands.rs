@@ -167,7 +167,10 @@ async fn get(context: &Context, resource: &Resource) -> Result<()> {
         if resource.name == "webhook" {
             name_webhook(&mut document);
         }
-        let order = [resource.order, rules::explanations(resource, std::slice::from_ref(&document))].concat();
+        let mut order = [resource.order, rules::explanations(resource, std::slice::from_ref(&document))].concat();
+        if resource.name == "inquiry" {
+            crate::inquiry_subject::add_protection(context, &mut document, &mut order);
+        }
         context.show(&document, &order, resource.exact);
         if resource.name == "inquiry" {
             crate::inquiry_subject::explain(context, &document).await;

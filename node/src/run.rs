@@ -382,6 +382,7 @@ pub fn settings(config: &Config, data: &DataDir, system_packs: &std::path::Path)
         pack_dirs: system_packs::directories(system_packs, users),
         shipped_packs: Some(system_packs.to_owned()),
         mask_secrets: config.api.mask_secrets,
+        ssh_teams: Some(config.ssh.teams.clone()),
         chat_routes,
         stream_output: config.runners.stream_output,
         max_result_size: config.runners.max_result_size,

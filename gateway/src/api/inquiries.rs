@@ -21,6 +21,7 @@ use store::{Condition, Order, Query, StoreExt};
 use super::executions::{row, visibility};
 use super::texts;
 use crate::auth::authorization::{find_inquirer, permission_error};
+use crate::auth::host_approvers::{Mandate, is_named};
 use crate::http::{
     ApiError, DocumentPages, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View,
 };
@@ -62,8 +63,14 @@ impl Handler for ListInquiries {
             _ => return Err(ApiError::bad_request("The state must be \"pending\" or \"completed\".").field("state")),
         }
         list.find.conds.push(Condition::In("runner", runners));
-        if ctx.scope().is_some() || !ctx.identity.grants.can(Permission::InquiryList) {
-            list.find.conds.extend(concerning_caller(&ctx, Permission::InquiryView).await?);
+        let grants = &ctx.identity.grants;
+        if ctx.scope().is_some() || !grants.can(Permission::InquiryList) {
+            let permitted = match grants.can(Permission::InquiryList) || grants.has_shares() {
+                true => concerning_caller(&ctx, Permission::InquiryView).await?,
+                false => vec![Condition::IdIn(Vec::new())],
+            };
+            let visible = or_naming_caller(&ctx, &list.find, permitted).await?;
+            list.find.conds.extend(visible);
         }
         // Isolation doesn't apply: the person who is asked is seldom the one who runs the workflow.
         let show = move |ctx: Arc<RequestContext>, row: Versioned<Execution>| async move {
@@ -93,6 +100,23 @@ async fn concerning_caller(ctx: &RequestContext, permission: Permission) -> Resu
     Ok(Condition::any([visibility::permitted(ctx, Permission::ExecutionView, &[]).await?, vec![asked]]))
 }
 
+/// Widens the `permitted` conditions by those results of `find` in which a policy on hosts that names the caller asks.
+async fn or_naming_caller(ctx: &RequestContext, find: &Query, permitted: Vec<Condition>) -> Result<Vec<Condition>> {
+    let mandate = Mandate::of(ctx.services(), &ctx.identity).await?;
+    if mandate.is_empty() || permitted.is_empty() {
+        return Ok(permitted);
+    }
+    let guards = find.clone().and(Condition::Present("parent")).and(Condition::Absent("workflow_execution"));
+    let mut pages = DocumentPages::read::<Execution>(ctx.services(), guards.limit(MAX_CANDIDATES)).await?;
+    let mut named = Vec::new();
+    while let Some(question) = pages.next_row::<Execution>().await? {
+        if mandate.covers(ctx.services(), &question).await? {
+            named.push(question.id);
+        }
+    }
+    Ok(if named.is_empty() { permitted } else { Condition::any([permitted, vec![Condition::IdIn(named)]]) })
+}
+
 /// Returns the oldest inquiries that the caller may answer.
 pub(super) async fn answerable(ctx: &RequestContext, limit: usize) -> Result<Vec<InquiryRow>> {
     let mut rows = Vec::new();
@@ -101,7 +125,9 @@ pub(super) async fn answerable(ctx: &RequestContext, limit: usize) -> Result<Vec
     }
     let mut find = pending().order(Order::Asc("start_timestamp")).limit(MAX_CANDIDATES);
     if !ctx.identity.grants.can(Permission::InquiryRespond) {
-        find.conds.extend(concerning_caller(ctx, Permission::InquiryRespond).await?);
+        let permitted = concerning_caller(ctx, Permission::InquiryRespond).await?;
+        let visible = or_naming_caller(ctx, &find, permitted).await?;
+        find.conds.extend(visible);
     }
     let mut pages = DocumentPages::read::<Execution>(ctx.services(), find).await?;
     while rows.len() < limit
@@ -126,11 +152,18 @@ pub(super) async fn is_asked_about(ctx: &RequestContext, execution: &Execution) 
         DocumentPages::read::<Execution>(ctx.services(), pending().and(related).limit(MAX_CANDIDATES)).await?;
     while let Some(asking) = pages.next_row::<Execution>().await? {
         let asked = inquiry::read(ctx.services(), &asking).await?;
-        if asked.approval.is_some() && with_origin(ctx, &asking, asked).await?.may_answer {
+        let is_shown = asking.id == execution.id || !is_only_named(ctx, &asking).await?;
+        if is_shown && asked.approval.is_some() && with_origin(ctx, &asking, asked).await?.may_answer {
             return Ok(true);
         }
     }
     Ok(false)
+}
+
+/// Returns `true` if the caller may decide only because a policy on hosts names them. The run's files aren't theirs to read.
+async fn is_only_named(ctx: &RequestContext, question: &Execution) -> Result<bool> {
+    Ok(is_named(ctx.services(), &ctx.identity, question).await?
+        && !ctx.identity.grants.can_decide_approval(&find_inquirer(ctx.services(), question).await?.1))
 }
 
 impl Handler for GetInquiry {
@@ -149,7 +182,7 @@ impl Handler for RespondToInquiry {
         let response = Self::body(&ctx)?.response;
         let (execution, asked) = waiting(&ctx, &self.id).await?;
         let id = execution.id.to_string();
-        require_responder(&ctx, &execution, &asked, &find_inquirer(ctx.services(), &execution).await?.1)?;
+        require_responder(&ctx, &execution, &asked, &find_inquirer(ctx.services(), &execution).await?.1).await?;
         let masker = masker(&ctx, &execution).await?;
         validate(&Value::Object(asked.schema), &Value::Object(response.clone())).map_err(|error| {
             // The error may quote the schema.
@@ -192,6 +225,9 @@ async fn masker(ctx: &RequestContext, execution: &Execution) -> Result<Masker> {
 /// Returns a question as the caller may see it. The runner has already masked the title and details of an approval.
 async fn shown(ctx: &RequestContext, execution: &Execution, mut asked: Inquiry) -> Result<Inquiry> {
     let masker = masker(ctx, execution).await?;
+    if is_only_named(ctx, execution).await? {
+        asked.subject = None;
+    }
     match &mut asked.approval {
         None => asked.schema = model::resource::to_object(&masker.mask(asked.schema.into())),
         Some(approval) if !execution.consents().is_empty() && ctx.identity.can_use(Permission::PackView) => {
@@ -210,7 +246,7 @@ async fn decide(ctx: &RequestContext, id: &str, decision: Decision) -> Result<Re
             format!("Inquiry \"{id}\" is not an approval. Respond in the web UI, or with \"st2 inquiry respond\".");
         return Err(ApiError::bad_request(fault));
     }
-    require_responder(ctx, &execution, &asked, &find_inquirer(ctx.services(), &execution).await?.1)?;
+    require_responder(ctx, &execution, &asked, &find_inquirer(ctx.services(), &execution).await?.1).await?;
     let stored = approval::decide(ctx.services(), &execution, decision, &ctx.identity.user).await;
     Response::json(&explain_conflict(ctx, id, stored).await?)
 }
@@ -241,7 +277,8 @@ async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry
         Some(parent) if execution.status == Status::Pending => path_to_root(ctx, parent).await?,
         _ => Vec::new(),
     };
-    let has_permission = ctx.identity.grants.can_on(Permission::InquiryRespond, &target);
+    let has_permission = ctx.identity.grants.can_on(Permission::InquiryRespond, &target)
+        || is_named(ctx.services(), &ctx.identity, execution).await?;
     // A policy's approval of a task asks on behalf of that task.
     let (task, parent) = match parent {
         Some(guarded) if guarded.policy_approval == Some(execution.id) && guarded.parent.is_some() => {
@@ -264,7 +301,7 @@ async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry
         ancestors,
         may_answer: has_permission
             && is_open(ctx, execution)
-            && require_responder(ctx, execution, &asked, &target).is_ok(),
+            && require_responder(ctx, execution, &asked, &target).await.is_ok(),
         inquiry: asked.into_api(execution.id),
     })
 }
@@ -297,9 +334,17 @@ fn is_open(ctx: &RequestContext, execution: &Execution) -> bool {
 }
 
 /// Returns 403 unless the inquiry lets the caller respond. Without RBAC everybody has every role.
-fn require_responder(ctx: &RequestContext, execution: &Execution, asked: &Inquiry, workflow: &Target) -> Result<()> {
+async fn require_responder(
+    ctx: &RequestContext,
+    execution: &Execution,
+    asked: &Inquiry,
+    workflow: &Target,
+) -> Result<()> {
     let (id, user) = (execution.id, &ctx.identity.user);
-    if asked.approval.is_some() && !ctx.identity.grants.can_decide_approval(workflow) {
+    if asked.approval.is_some()
+        && !ctx.identity.grants.can_decide_approval(workflow)
+        && !is_named(ctx.services(), &ctx.identity, execution).await?
+    {
         return Err(permission_error(user, Permission::InquiryRespond, None));
     }
     if asked.approval.as_ref().is_some_and(|asked| !asked.allow_requester) && approval::is_requester(execution, user) {

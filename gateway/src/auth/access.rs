@@ -1,5 +1,6 @@
 //! Permissions of identities: those that RBAC grants, or all if RBAC is disabled.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -186,6 +187,11 @@ impl UserRights for Access {
 
     async fn origin(&self, principal: Principal<'_>, action: &str) -> Result<Option<GrantOrigin>, DomainError> {
         Ok(self.grants_of(principal).await?.origin(action))
+    }
+
+    async fn role_holders(&self, roles: &[String]) -> Result<Option<BTreeSet<String>>, DomainError> {
+        let Some(directory) = self.enforced().await? else { return Ok(None) };
+        Ok(auth::rbac::stored::role_holders(directory.store.as_ref(), roles).await?)
     }
 
     fn refresh(&self) {

@@ -16,6 +16,7 @@ use model::{
 use store::StoreExt;
 
 use super::Identity;
+use super::host_approvers::{self, Mandate};
 use super::passwords::find_user;
 use super::team_events::TeamEvents;
 use crate::http::query::Params;
@@ -148,6 +149,12 @@ pub async fn check(services: &Services, identity: &Identity, permission: Permiss
     if is_icon || is_shared_list || identity.is_admin_for(permission) {
         return Ok(());
     }
+    if permission.kind() == ResourceKind::Inquiry
+        && !identity.grants.can(permission)
+        && Box::pin(is_asked(services, identity, permission, params)).await?
+    {
+        return Ok(());
+    }
     let Some(text) = params.first().filter(|_| !is_enough(&identity.grants, permission)) else {
         return require_global(identity, permission);
     };
@@ -158,6 +165,17 @@ pub async fn check(services: &Services, identity: &Identity, permission: Permiss
     }
     let target = find(services, identity, permission.kind(), text).await?;
     require_on(identity, permission, &target)
+}
+
+/// Returns `true` if a policy on hosts names the caller, and asks in the inquiry of the path. The handler limits a list.
+async fn is_asked(services: &Services, identity: &Identity, permission: Permission, params: &Params) -> Result<bool> {
+    if permission == Permission::InquiryList {
+        return Ok(!Mandate::of(services, identity).await?.is_empty());
+    }
+    match by_id::<Execution>(services, params.first().unwrap_or_default()).await? {
+        Some(question) => host_approvers::is_named(services, identity, &question).await,
+        None => Ok(false),
+    }
 }
 
 /// Returns `true` if the permission is decided without a resource. Callers without the global permission on inquiries

@@ -17,6 +17,7 @@ pub mod authenticator;
 pub mod authorization;
 pub(crate) mod blocked_tokens;
 pub mod host;
+pub(crate) mod host_approvers;
 pub mod origin;
 pub mod passwords;
 pub mod provider_check;

@@ -60,10 +60,16 @@ impl Parameters {
 
 /// Names the selected hosts of the workflow whose task asks.
 async fn hosts_of_workflow(run: &Attempt<'_>) -> Option<String> {
-    let parent = run.execution.parent?;
-    let read = || async { large::read(run.services, parent).await.map_err(domain::DomainError::from) };
-    let workflow = Box::pin(until_store_answers(&run.stop, read)).await?.ok()??;
-    Some(host_lines(&workflow).join("\n")).filter(|lines| !lines.is_empty())
+    // The question of a policy on hosts says which hosts it is about.
+    let parent = run.execution.parent.filter(|_| kinds::protected_hosts(run.execution).is_none())?;
+    let read = || async {
+        match large::read(run.services, parent).await? {
+            Some(workflow) => host_lines(run.services, &workflow).await,
+            None => Ok(Vec::new()),
+        }
+    };
+    let lines = Box::pin(until_store_answers(&run.stop, read)).await?.ok()?;
+    Some(lines.join("\n")).filter(|lines| !lines.is_empty())
 }
 
 #[async_trait]

@@ -75,6 +75,7 @@ async fn test(run: &Attempt<'_>, host: &Host) -> Result<LoginTest, AttemptError>
     if login.is_ok() && host.key.is_some() {
         checks.push(check_node_key(run, host).await?);
     } else if login.is_ok() {
+        checks.extend(check_protection(run, host).await?);
         checks.extend(check_teams(run, host).await?);
     }
     Ok(LoginTest { node: run.host.options.hostname.clone(), succeeded: login.is_ok(), checks })
@@ -112,6 +113,25 @@ async fn check_sudo(connection: &Connection) -> LoginCheck {
         reason,
         "This matters only for actions with sudo. Give the user a NOPASSWD rule in sudoers, or pass sudo_password.",
     )
+}
+
+/// Warns if a policy protects a host that the test has reached with the node's own key.
+async fn check_protection(run: &Attempt<'_>, host: &Host) -> Result<Option<LoginCheck>, AttemptError> {
+    let policies = run.services.catalog.host_policies().await?;
+    Ok(policies.iter().find(|policy| policy.protects(host)).map(|policy| {
+        LoginStep::NodeKey.warning(
+            format!(
+                "The host has no stored key, and accepts the node's own key. Any run that has that key can get around the \
+                 policy {}: under another name of the host, or through a playbook's own inventory",
+                policy.reference
+            ),
+            format!(
+                "Authorize a key from `st2 ssh-key create NAME` on the host, and run `st2 host set {} --key NAME`. Then \
+                 remove the node's key from its authorized_keys.",
+                host.name
+            ),
+        )
+    }))
 }
 
 /// Warns of the teams that have a host without a stored key, but can't use the node's keys as the test has done.

@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use domain::access::{acting, rights};
 use domain::cluster::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
+use domain::executions::admit::hosts::protection::left_out;
 use domain::executions::admit::used_settings;
 use domain::executions::control::cancel::cancel_task;
 use domain::executions::control::hold;
@@ -32,6 +33,7 @@ use workflow::engine::{
     ChildExecutionRequest, ControlOperation, ControlRequest, DatastoreValues, HostError, LaunchOutcome, NestedWorkflow,
     PackConfig, StatusReport, WorkflowHost, message,
 };
+use workflow::orquesta::{CleanupSection, ErrorEntry};
 use workflow_state::WorkflowState;
 use workflow_state::limits::MAX_PAGE;
 
@@ -309,9 +311,21 @@ impl NodeHost {
     }
 
     /// Completes a workflow's execution, again with its new revision if its runner releases it meanwhile.
-    async fn end(&self, mut execution: Versioned<Execution>, status: Status, result: Json) -> Result<(), HostError> {
+    async fn end(
+        &self,
+        mut execution: Versioned<Execution>,
+        mut status: Status,
+        result: Json,
+    ) -> Result<(), HostError> {
         let plan = Plan::of_execution(&self.services, &execution).await;
         let mut result = trimmed(result);
+        if status == Status::Succeeded
+            && let Some(message) = Box::pin(left_out::failure(&self.services, &execution)).await.map_err(failed)?
+        {
+            let error = ErrorEntry { cleanup: Some(CleanupSection::Finally), ..ErrorEntry::new(message) };
+            result.insert("errors", json!([error]));
+            status = Status::Failed;
+        }
         if status != Status::Succeeded && execution.is_orquesta() {
             for error in Box::pin(used_settings::errors(&self.services, &execution)).await.map_err(failed)? {
                 let known = result.get("errors").and_then(Json::into_items).unwrap_or_default();

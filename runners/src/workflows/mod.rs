@@ -33,7 +33,7 @@ use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use budget::Budget;
 use domain::executions::record::ancestors::workflow_behind;
-use domain::executions::run::workflows::PastValues;
+use domain::executions::run::workflows::{PastValues, PlannedHosts};
 use domain::{DomainError, Services};
 use futures::future::BoxFuture;
 use model::execution::outline::Outline;
@@ -264,10 +264,11 @@ impl domain::executions::run::workflows::WorkflowService for Workflows {
         Ok(preview)
     }
 
-    async fn planned_hosts(
-        &self,
-        workflow: &Execution,
-    ) -> Result<Vec<domain::executions::run::workflows::PlannedHosts>, DomainError> {
+    async fn written_hosts(&self, workflow: &model::Action) -> Result<Vec<PlannedHosts>, DomainError> {
+        self.hosts_in(content::lint::written_inputs(&self.services, workflow).await?, None).await
+    }
+
+    async fn planned_hosts(&self, workflow: &Execution) -> Result<Vec<PlannedHosts>, DomainError> {
         self.find_planned_hosts(workflow).await
     }
 

@@ -22,26 +22,41 @@ impl Workflows {
             tracing::warn!(execution = %workflow.id, %error, "can't foresee the hosts of the workflow");
             Vec::new()
         });
+        self.hosts_in(all, Some(workflow)).await
+    }
+
+    /// Leaves out the lists that are still templates. `workflow` is the execution, once there is one.
+    pub(super) async fn hosts_in(
+        &self,
+        all: Vec<Planned>,
+        workflow: Option<&Execution>,
+    ) -> Result<Vec<PlannedHosts>, DomainError> {
         let mut found = Vec::new();
         for one in all {
             let (action, lists) = match one {
                 Planned::Host(item) => (String::new(), vec![item]),
+                Planned::Loop { action, list } => (action, vec![list]),
                 Planned::Input { task, item, action, input } => {
                     let mut input = input.to_value();
                     // Admission applies the edits of a re-run, which may name other hosts.
-                    if let Some((input, edits)) = input.as_object_mut().zip(workflow.edits_of(&task, item)) {
+                    if let Some((input, edits)) =
+                        input.as_object_mut().zip(workflow.and_then(|run| run.edits_of(&task, item)))
+                    {
                         input.extend(edits.clone());
                     }
                     let plan = self.services.catalog.plan(&action).await?;
                     let mut lists = plan.map_or_else(Vec::new, |plan| {
-                        in_parameters(&plan, &SecretTexts::default(), |name| input.get(name))
+                        let default =
+                            |name: &str| plan.parameters.get(name)?.get("default").filter(|_| !input.is_string());
+                        in_parameters(&plan, &SecretTexts::default(), |name| input.get(name).or_else(|| default(name)))
                     });
                     // The script of a step names its host under this key.
                     lists.extend(input["host"].as_str().filter(|_| lists.is_empty()).map(str::to_owned));
                     (action, lists)
                 }
             };
-            found.push(PlannedHosts { action, list: lists.join(",") });
+            let list = Some(lists.join(",")).filter(|list| !list.contains(['{', '<']));
+            found.push(PlannedHosts { action, list: list.unwrap_or_default() });
         }
         Ok(found)
     }

@@ -21,7 +21,7 @@ pub struct HostSelection {
     pub groups: BTreeMap<String, Vec<String>>,
     /// Members of groups that are left out, each with the reason.
     pub skipped: BTreeMap<String, String>,
-    /// For a workflow: the hosts that a loop of its cleanup has left out, each with the reason. They are only shown.
+    /// For a workflow: the protected hosts that its cleanup has left out, each with the reason. It can't succeed then.
     /// Unlike those in `skipped`, they stay available to later steps and re-runs.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub skipped_by_cleanup: BTreeMap<String, String>,

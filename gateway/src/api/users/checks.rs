@@ -12,6 +12,7 @@ use model::{AuditEvent, Execution};
 use crate::api::executions::status::control_request;
 use crate::api::trigger_instances::can_re_emit;
 use crate::auth::authorization;
+use crate::auth::host_approvers::Mandate;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 use crate::lookup;
 
@@ -46,7 +47,10 @@ fn parse_checks(PermissionChecks { checks }: PermissionChecks) -> Result<Vec<Che
 
 async fn is_allowed(ctx: &RequestContext, Check { permission, uid }: Check) -> Result<bool> {
     let (services, grants) = (ctx.services(), &ctx.identity.grants);
-    let Some(uid) = uid else { return Ok(grants.can(permission)) };
+    let Some(uid) = uid else {
+        return Ok(grants.can(permission)
+            || (permission == Permission::InquiryList && !Mandate::of(services, &ctx.identity).await?.is_empty()));
+    };
     if grants.can_on(permission, &target(&uid)) {
         return Ok(true);
     }

@@ -1,13 +1,14 @@
 //! The definitions that apply, and a user's roles, read back from the store.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use model::access::team::GROUP_PREFIX;
 use model::{GroupMapping, Key, Principal, Role, RoleAssignment, Team, Teams, User};
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
 
 use super::definitions::{AssignmentFile, Definitions, MappingFile, RoleFile, UserFile};
 use super::shares::{self, shared_action};
-use super::teams::team_roles;
+use super::teams::{members_with, team_roles};
 
 /// Returns the roles that are assigned to a user, and those of the user's teams and shares.
 pub async fn roles_of(store: &dyn Store, user: &str) -> Result<Vec<Role>, StoreError> {
@@ -28,6 +29,19 @@ pub async fn roles_with_teams(store: &dyn Store, user: &str, teams: &Teams) -> R
     let of_teams = team_roles(teams, user, &assignments);
     let of_shares = assignments.iter().filter_map(shared_action).map(shares::role);
     Ok(roles.into_iter().map(|role| role.doc).chain(of_teams).chain(of_shares).collect())
+}
+
+/// Returns the users who have one of the roles; `None` if a directory's group has one, because its members aren't known.
+pub async fn role_holders(store: &dyn Store, roles: &[String]) -> Result<Option<BTreeSet<String>>, StoreError> {
+    let teams = stored_teams(store).await?;
+    let mut holders = BTreeSet::from_iter(roles.iter().flat_map(|role| members_with(&teams, role)).cloned());
+    let is_mapped = |mapping: &MappingFile| mapping.enabled && mapping.roles.iter().any(|role| roles.contains(role));
+    if holders.iter().any(|member| member.starts_with(GROUP_PREFIX)) || mappings(store).await?.iter().any(is_mapped) {
+        return Ok(None);
+    }
+    let assignments = store.find_all::<RoleAssignment>(&Query::all()).await?;
+    holders.extend(assignments.into_iter().filter(|row| roles.contains(&row.role)).map(|row| row.doc.user));
+    Ok(Some(holders))
 }
 
 /// Returns all teams in the order of their names.

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::packs::{ChangedResource, ResourceChanges};
 use auth::{Grants, Permission, Target};
+use domain::executions::wait::exempt_schedules::EXEMPT_SCHEDULES;
 use domain::hosts::protection_gaps::{self, Estate};
 use domain::{Result, Services};
 use model::host::selector::Selector;
-use model::{Action, Host, PackResourceKind, Policy, Resource, Role, RoleAssignment, Teams, suggest};
+use model::{Action, Host, PackResourceKind, Policy, Resource, Role, RoleAssignment, Rule, Teams, suggest};
 use store::{Query, StoreExt};
 
 /// Maximum number of the actions or users in one warning.
@@ -21,6 +22,8 @@ pub struct Surroundings {
     pub actions: BTreeSet<String>,
     /// Refs of the actions that run their caller's command on hosts.
     takes_commands: BTreeSet<String>,
+    /// Refs of all rules, each with that of its action, if it is stored.
+    rules: BTreeMap<String, Option<String>>,
     /// `None` without RBAC.
     pub access: Option<Access>,
 }
@@ -52,6 +55,13 @@ impl Surroundings {
             surroundings.actions.extend(page.into_iter().map(|action| action.doc.reference));
             before.refund();
         }
+        let mut after = None;
+        while let Some(page) = services.store.next_page::<Rule>(Query::all(), &mut after).await? {
+            surroundings
+                .rules
+                .extend(page.into_iter().map(|rule| (rule.doc.reference, Some(rule.doc.action.reference))));
+            before.refund();
+        }
         if services.rbac.is_on() {
             let teams = auth::rbac::stored_teams(&*services.store).await?;
             surroundings.access =
@@ -60,13 +70,18 @@ impl Surroundings {
         Ok(surroundings)
     }
 
-    /// Adds and removes the actions that a registration will.
+    /// Adds and removes the actions and rules that a registration will.
     pub fn foresee_actions(&mut self, changes: &ResourceChanges) {
         let is_action = |resource: &&ChangedResource| resource.kind == PackResourceKind::Action;
         for removed in changes.removed.iter().filter(is_action) {
             self.actions.remove(&removed.reference);
         }
         self.actions.extend(changes.added.iter().filter(is_action).map(|added| added.reference.clone()));
+        let is_rule = |resource: &&ChangedResource| resource.kind == PackResourceKind::Rule;
+        for removed in changes.removed.iter().filter(is_rule) {
+            self.rules.remove(&removed.reference);
+        }
+        self.rules.extend(changes.added.iter().filter(is_rule).map(|added| (added.reference.clone(), None)));
     }
 
     /// Returns no warnings for a policy on an action.
@@ -76,7 +91,7 @@ impl Surroundings {
         let mut warnings = Vec::from_iter(self.unknown_target(name, target));
         let estate = Estate { hosts: &self.hosts, policies: std::slice::from_ref(policy) };
         warnings.extend(protection_gaps::summarize(&estate.second_names()));
-        warnings.extend(self.powerless_approvers(policy));
+        warnings.extend(self.hosts_without_keys(policy));
         let mut by_editors = BTreeMap::<String, BTreeSet<String>>::new();
         for pattern in policy.exempt_actions() {
             let entry = pattern.as_str().to_owned();
@@ -88,7 +103,17 @@ impl Surroundings {
                 actions.push(&entry);
             }
             for action in actions {
-                by_editors.entry(self.editors(action)).or_default().insert(action.clone());
+                by_editors.entry(self.action_editors(action)).or_default().insert(action.clone());
+            }
+        }
+        for rule in model::texts(policy.parameters.get(EXEMPT_SCHEDULES)) {
+            warnings.push(format!(
+                "Whoever can edit the schedule {rule} can get around the policy {name}, by letting it run another action: {}.",
+                self.rule_editors(&rule)
+            ));
+            // The whole run of a tick is exempt.
+            if let Some(Some(action)) = self.rules.get(&rule) {
+                by_editors.entry(self.action_editors(action)).or_default().insert(action.clone());
             }
         }
         let open = Vec::from_iter(self.takes_commands.iter().filter(|action| policy.exempts(action)).cloned());
@@ -104,6 +129,20 @@ impl Surroundings {
         warnings
     }
 
+    fn hosts_without_keys(&self, policy: &Policy) -> Option<String> {
+        let open = self.hosts.iter().filter(|host| host.key.is_none() && policy.protects(host));
+        let names = Vec::from_iter(open.map(|host| host.name.clone()));
+        (!names.is_empty()).then(|| {
+            format!(
+                "These hosts have no stored key: {}. A run that has the node's own key can get around the policy {}, under \
+                 another name of the host or through a playbook's own inventory. Give them a stored key with `st2 host set \
+                 HOST --key NAME`, and remove the node's key from them.",
+                list(names),
+                policy.reference
+            )
+        })
+    }
+
     fn unknown_target(&self, policy: &str, target: Selector<'_>) -> Option<String> {
         let known = BTreeSet::from_iter(self.hosts.iter().flat_map(Host::selectors).map(|known| known.to_string()));
         let problem = match target {
@@ -115,39 +154,31 @@ impl Surroundings {
         Some(format!("The policy {policy} protects nothing yet, because {problem}.{hint}"))
     }
 
-    /// Warns of listed approvers who can't decide any approval, because they have neither a role nor a team.
-    fn powerless_approvers(&self, policy: &Policy) -> Option<String> {
-        let Access { teams, assignments, .. } = self.access.as_ref()?;
-        let mut users = model::texts(policy.parameters.get("users"));
-        users.retain(|user| {
-            assignments.iter().all(|row| row.user != *user)
-                && teams.iter().all(|team| !team.maintainers.contains(user) && !team.operators.contains(user))
-        });
-        (!users.is_empty()).then(|| {
-            format!(
-                "These approvers of the policy {} can't decide yet: {}. Make them operators of the teams that use the \
-                 hosts, or give them a role with inquiry_respond.",
-                policy.reference,
-                list(users)
-            )
-        })
+    fn action_editors(&self, action: &str) -> String {
+        let create = (!self.actions.contains(action)).then_some(Permission::ActionCreate);
+        self.editors("action", action, Permission::ActionModify, create)
     }
 
-    /// Names those who can change the action, create it, or replace the files of its pack.
-    fn editors(&self, action: &str) -> String {
+    fn rule_editors(&self, rule: &str) -> String {
+        let create = (!self.rules.contains_key(rule)).then_some(Permission::RuleCreate);
+        self.editors("rule", rule, Permission::RuleModify, create)
+    }
+
+    /// Names those who can change a resource, or replace the files of its pack. `create` is set if it doesn't exist yet.
+    fn editors(&self, kind: &str, reference: &str, modify: Permission, create: Option<Permission>) -> String {
         let Some(Access { teams, roles, assignments }) = &self.access else {
             return "all users, because RBAC is off".to_owned();
         };
-        let pack = action.split('.').next().unwrap_or_default();
+        let (pack, name) = reference.split_once('.').unwrap_or((reference, ""));
         let mut editors = Vec::new();
         if let Some(team) = teams.of_pack(pack) {
             editors.push(format!("the maintainers of team {} ({})", team.name, list(team.maintainers.iter().cloned())));
         }
         for role in roles {
             let grants = Grants::from_roles([role]);
-            let can = |permission| grants.can_on(permission, &Target::action(action));
-            let can_create = !self.actions.contains(action) && can(Permission::ActionCreate);
-            let can_edit = can(Permission::ActionModify) || grants.can_on(Permission::PackInstall, &Target::pack(pack));
+            let can = |permission| grants.can_on(permission, &Target::in_pack(kind, pack, name));
+            let can_create = create.is_some_and(can);
+            let can_edit = can(modify) || grants.can_on(Permission::PackInstall, &Target::pack(pack));
             if (can_edit || can_create) && !grants.is_admin() {
                 let users = assignments.iter().filter(|row| row.role == role.name).map(|row| row.user.clone());
                 editors.push(format!("the role {} ({})", role.name, list(users)));

@@ -57,7 +57,7 @@ pub use self::callers::caller_warnings;
 pub(crate) use self::criteria::SEARCH_CONDITIONS;
 pub use self::downloads::download_warnings;
 use self::findings::{Findings, Place};
-pub use self::host_use::task_actions_without_hosts;
+pub use self::host_use::{task_actions_without_hosts, written_inputs};
 pub use self::installed::{Summary, definition_warnings, edit_warnings, install_findings, registration_warnings};
 use self::known::{Known, PackInterface};
 use self::python::PythonFile;

@@ -1,5 +1,6 @@
 //! Rights of users for work that outlasts their requests, such as the tasks of a workflow that they wrote.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -82,6 +83,11 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
     /// Returns the reason why the principal may run the action; `None` if they may not.
     async fn origin(&self, principal: Principal<'_>, action: &str) -> Result<Option<GrantOrigin>> {
         Ok(self.can_execute(principal, action).await?.then_some(GrantOrigin::Role))
+    }
+
+    /// Returns the users who have one of the roles; `None` if there may be others, such as the members of a directory's group.
+    async fn role_holders(&self, _roles: &[String]) -> Result<Option<BTreeSet<String>>> {
+        Ok(None)
     }
 
     /// Drops what it has cached.

@@ -31,6 +31,8 @@ pub struct Settings {
     pub base_requirements: Vec<String>,
     /// Mask secrets in API responses and events (`api.mask_secrets`).
     pub mask_secrets: bool,
+    /// The teams that may log in with the node's SSH keys (`ssh.teams`); `None` if that is unknown.
+    pub ssh_teams: Option<Vec<String>>,
     /// Routes of the announcements that the chat service sends to its channels.
     pub chat_routes: Vec<String>,
     /// Store the output of actions while they run.
@@ -67,6 +69,14 @@ pub struct Settings {
     pub max_user_datastore_size: u64,
 }
 
+impl Settings {
+    /// Returns an execution's team if that may not use the node's SSH keys. The nodes of a pool may have other settings.
+    pub(crate) fn team_without_node_keys<'a>(&self, execution: &'a model::Execution) -> Option<&'a str> {
+        let team = execution.context.server.acting_team.as_deref().filter(|_| execution.pool.is_default())?;
+        self.ssh_teams.as_ref()?.iter().all(|listed| listed != team).then_some(team)
+    }
+}
+
 impl Default for Settings {
     fn default() -> Self {
         Self {
@@ -81,6 +91,7 @@ impl Default for Settings {
             stackstorm_dir: None,
             base_requirements: Vec::new(),
             mask_secrets: true,
+            ssh_teams: None,
             chat_routes: vec![model::CHAT_ROUTE.to_owned()],
             stream_output: true,
             inline_result_limit: 64 * 1024,

@@ -2,6 +2,7 @@
 
 pub mod edited_task;
 mod item_lists;
+pub mod later_inputs;
 pub mod loop_items;
 pub mod outline;
 pub mod planned_inputs;

@@ -104,11 +104,26 @@ impl Oracle {
         self.changed_at.get(&policy).into_iter().chain(self.moved_at.get(host)).any(|at| *at > moment)
     }
 
-    fn on_request(&mut self, run: RunNumber, action: &str, list: &str) {
+    fn hosts_in(&self, list: &str) -> Vec<String> {
         let removed = list.split(',').filter_map(|item| item.strip_prefix('-'));
         let removed = Vec::from_iter(removed.flat_map(|item| self.hosts_of(item)));
+        list.split(',').flat_map(|item| self.hosts_of(item)).filter(|host| !removed.contains(host)).collect()
+    }
+
+    /// Fails unless the cleanup of a run that has succeeded has reached the hosts of a list in its `finally`.
+    pub fn require_cleaned(&self, run: RunNumber, list: &str) -> Result<()> {
+        let state = &self.runs[&run];
+        let has_stayed = |host: &String| self.moved_at.get(host).is_none_or(|at| *at < state.began_at);
+        for host in self.hosts_in(list).into_iter().filter(|host| state.continues.is_none() && has_stayed(host)) {
+            let is_cleaned = state.logins.iter().any(|(login, _)| login.is_cleanup && login.host == host);
+            require!(is_cleaned, "green-means-cleaned", "run {run} has succeeded, but its cleanup left out {host}");
+        }
+        Ok(())
+    }
+
+    fn on_request(&mut self, run: RunNumber, action: &str, list: &str) {
         let mut named = BTreeSet::new();
-        for host in list.split(',').flat_map(|item| self.hosts_of(item)).filter(|host| !removed.contains(host)) {
+        for host in self.hosts_in(list) {
             let asking = self.protecting(&host).filter(|it| it.policy != PolicyName::Window);
             named.extend(asking.filter(|it| !exempts(it, &[action.to_owned()])).map(|it| (it.policy, host.clone())));
         }

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::files::{self, DRAFT, EDITED};
 use super::history::{Event, Login, Question, Run, RunNumber};
 use super::oracle::{Oracle, machine};
-use super::scenario::{Expected, PolicyName, Scenario, Source, Task};
+use super::scenario::{Expected, PolicyName, STAND_INS, Scenario, Source, Task};
 use crate::checks::{Violation, require};
 use crate::node::{Answer, Entry, Input, Node};
 use crate::scenario::{APPROVE, User};
@@ -251,8 +251,26 @@ impl Trial<'_> {
             let continues = continued.map(|id| self.run_of(id)).transpose()?;
             self.note(Event::Began(Run { number, continues }))?;
         }
+        if execution.parent.is_none() && execution.status == Status::Succeeded {
+            self.check_cleanup(number, execution)?;
+        }
         if let Some((_, action, list)) = self.request.take_if(|(id, ..)| *id == execution.id) {
             self.note(Event::Named { run: number, action, list })?;
+        }
+        Ok(())
+    }
+
+    fn check_cleanup(&self, number: RunNumber, run: &Execution) -> Result<()> {
+        let parameters = run.parameters.object();
+        let given = |name: &str| parameters.get(name).and_then(Value::as_str).unwrap_or_default();
+        let finally = self.scenario.workflows.get(&run.action).into_iter().flat_map(|workflow| &workflow.finally);
+        for task in finally.filter(|task| STAND_INS.contains(&task.action())) {
+            let list = match &task.hosts {
+                Source::Parameter => given("hosts").to_owned(),
+                Source::Computed => given("text").to_lowercase(),
+                Source::Fixed(list) => list.clone(),
+            };
+            self.oracle.require_cleaned(number, &list)?;
         }
         Ok(())
     }

@@ -12,6 +12,7 @@ mod origins;
 mod outcomes;
 mod pack_files;
 mod protection;
+mod protection_questions;
 mod protection_rights;
 mod reboots_and_copies;
 mod rerun_edits;

@@ -9,9 +9,9 @@ use test_support::TEST_TIMEOUT;
 use super::Fleet;
 use crate::rights::{assert_has, fixed, one_task};
 
-const APPROVAL: &str = "action.approval";
+pub(super) const APPROVAL: &str = "action.approval";
 
-struct Production(Fleet);
+pub(super) struct Production(Fleet);
 
 impl std::ops::Deref for Production {
     type Target = Fleet;
@@ -22,7 +22,7 @@ impl std::ops::Deref for Production {
 }
 
 impl Production {
-    async fn start() -> Result<Option<Self>> {
+    pub(super) async fn start() -> Result<Option<Self>> {
         let Some(fleet) = Fleet::start(&[]).await? else { return Ok(None) };
         for name in ["web1", "web2"] {
             fleet.st2(&format!("host set {name} --groups web,prod"))?;
@@ -31,32 +31,32 @@ impl Production {
         Ok(Some(Self(fleet)))
     }
 
-    async fn protect(&self, name: &str, target: &str, kind: &str, parameters: Value) -> Result<()> {
+    pub(super) async fn protect(&self, name: &str, target: &str, kind: &str, parameters: Value) -> Result<()> {
         let policy = json!({"name": name, "resource_ref": target, "policy_type": kind, "parameters": parameters});
         self.admin.post("/v1/policies", &policy).await.map(drop)
     }
 
-    async fn mark_on(&self, hosts: &str) -> Result<String> {
+    pub(super) async fn mark_on(&self, hosts: &str) -> Result<String> {
         self.admin.run("core.remote", json!({"hosts": hosts, "cmd": self.mark()})).await
     }
 
-    fn step(&self, name: &str, host: &str) -> Value {
+    pub(super) fn step(&self, name: &str, host: &str) -> Value {
         json!({"name": name, "host": host, "run": self.mark()})
     }
 
-    fn each(&self, name: &str, list: &str) -> Value {
+    pub(super) fn each(&self, name: &str, list: &str) -> Value {
         json!({"name": name, "for_each": list, "host": "{{ item }}", "run": self.mark()})
     }
 
     /// Waits until this many approvals are open, and returns them.
-    async fn open(&self, count: usize) -> Vec<Value> {
+    pub(super) async fn open(&self, count: usize) -> Vec<Value> {
         let all = || async { self.admin.get("/v1/inquiries").await.ok()?.as_array().cloned() };
         eventually("the approvals are open", TEST_TIMEOUT, || async { all().await.filter(|all| all.len() == count) })
             .await
     }
 
     /// Decides the only open approval, which must be about these hosts. `done` has the hosts that were reached before.
-    async fn decide(&self, decision: &str, hosts: &[&str], done: &str) -> Result<Value> {
+    pub(super) async fn decide(&self, decision: &str, hosts: &[&str], done: &str) -> Result<Value> {
         let asked = self.open(1).await.remove(0);
         assert_eq!(asked["protection"]["hosts"], json!(hosts), "{asked}");
         assert_eq!(self.reached(), done, "{asked}");
@@ -65,18 +65,18 @@ impl Production {
     }
 
     /// Waits for the end of a run, and checks its status and the hosts that it has reached since the last check.
-    async fn ends(&self, id: &str, status: &str, reached: &str) -> Value {
+    pub(super) async fn ends(&self, id: &str, status: &str, reached: &str) -> Value {
         let ended = self.admin.finished(id, TEST_TIMEOUT).await;
         assert_eq!((ended["status"].as_str(), &*self.reached()), (Some(status), reached), "{ended}");
         ended
     }
 
-    async fn try_draft(&self, action: &str, definition: Value) -> Result<String> {
+    pub(super) async fn try_draft(&self, action: &str, definition: Value) -> Result<String> {
         let trial = json!({"action": action, "definition": definition.to_string()});
         id_of(&self.admin.post("/v1/workflows/try", &trial).await?)
     }
 
-    async fn rerun(&self, id: &str, options: Value) -> Result<String> {
+    pub(super) async fn rerun(&self, id: &str, options: Value) -> Result<String> {
         id_of(&self.admin.post(&format!("/v1/executions/{id}/re_run"), &options).await?)
     }
 
@@ -85,7 +85,7 @@ impl Production {
     }
 }
 
-fn id_of(document: &Value) -> Result<String> {
+pub(super) fn id_of(document: &Value) -> Result<String> {
     Ok(document["id"].as_str().with_context(|| document.to_string())?.to_owned())
 }
 
@@ -104,6 +104,8 @@ async fn no_action_logs_in_to_a_protected_host_without_consent() -> Result<()> {
         json!({"hosts": "host:web1,host:web3"}),
         json!({"hosts": address}),
         json!({"hosts": padded}),
+        json!({"hosts": address.replace("127.0.0.1", "127.1")}),
+        json!({"hosts": address.replace("127.0.0.1", "[::ffff:127.0.0.1]")}),
         json!({"hosts": "127.0.0.1", "port": site.servers[0].port}),
         json!({"hosts": "box", "bastion_host": address}),
     ] {
@@ -198,12 +200,20 @@ async fn a_run_asks_once_for_its_protected_hosts() -> Result<()> {
     site.steps("literal", json!({"steps": [first, site.each("a", "group:prod"), site.each("b", "group:prod")]}))?;
     let nested = json!({"name": "each", "for_each": "group:web", "steps": [site.step("a", "{{ item }}")]});
     site.steps("nested", json!({"steps": [nested]}))?;
-    site.steps("further", json!({"steps": [site.step("a", "host:web1"), site.step("b", "host:web2")]}))?;
+    site.steps("further", json!({"steps": [site.step("a", "host:web1"), site.step("b", "host:web{{ 1 + 1 }}")]}))?;
+    let second = site.step("b", "host:web2");
+    site.steps("constant", json!({"steps": [site.step("a", "host:web1"), second]}))?;
+    site.steps("mixed", json!({"parameters": hosts, "steps": [site.each("a", "{{ hosts }}"), second]}))?;
+    site.steps("callee", json!({"steps": [{"name": "list", "steps": [second]}]}))?;
+    site.steps("caller", json!({"steps": [site.step("a", "host:web1"), {"name": "b", "action": "ops.callee"}]}))?;
     let on = |hosts: &str| json!({"action": "core.remote", "input": {"hosts": hosts, "cmd": site.mark()}});
     let mut items = on("host:web<% item() %>");
     items["with"] = json!({"items": "<% ctx(x) %>", "concurrency": 1});
     site.workflow("items", json!({"tasks": {"a": items}}))?;
     site.workflow("parallel", json!({"tasks": {"a": on("host:web1"), "b": on("host:web2")}}))?;
+    let mut leading = on("host:web1");
+    leading["next"] = json!([{"do": "b"}]);
+    site.workflow("serial", json!({"tasks": {"a": leading, "b": on("host:web2")}}))?;
     site.workflow("exempt", json!({"tasks": {"a": on("host:web1")}}))?;
     let input = json!({"hosts": "host:web1", "cmd": site.mark()});
     let chain = json!({"chain": [{"name": "a", "ref": "core.remote", "parameters": input}]});
@@ -239,7 +249,15 @@ async fn a_run_asks_once_for_its_protected_hosts() -> Result<()> {
         ("ops.nested", json!({}), "", "123"),
         ("ops.items", json!({"x": [3, 1, 2]}), "3", "12"),
         ("ops.parallel", json!({}), "", "12"),
+        ("ops.constant", json!({}), "", "12"),
+        ("ops.mixed", json!({"hosts": "host:web1"}), "", "12"),
+        ("ops.caller", json!({}), "", "12"),
+        ("ops.serial", json!({}), "", "12"),
     ] {
+        let request = json!({"action": action, "parameters": parameters});
+        let preview = site.admin.post("/v1/executions/preview", &request).await?;
+        let foreseen = if action == "ops.items" { Value::Null } else { json!(["web1", "web2"]) };
+        assert_eq!(preview["protections"][0]["hosts"], foreseen, "{action}: {preview}");
         let id = site.admin.run(action, parameters).await?;
         site.decide("approve", &["web1", "web2"], before).await?;
         site.ends(&id, "succeeded", after).await;
@@ -257,6 +275,8 @@ async fn a_run_asks_once_for_its_protected_hosts() -> Result<()> {
     site.decide("approve", &["web1", "web2"], "").await?;
     site.ends(&again, "succeeded", "2").await;
 
+    assert_has(site.st2("run ops.constant --dry-run")?, "The policy default.prod protects web1, web2.");
+    assert!(!site.st2("run ops.exempt --dry-run")?.contains("approval"));
     let id = site.admin.run("ops.exempt", json!({})).await?;
     site.ends(&id, "succeeded", "1").await;
     site.ends(&site.rerun(&id, json!({})).await?, "succeeded", "1").await;
@@ -342,8 +362,79 @@ async fn a_cleanup_reaches_only_the_protected_hosts_that_its_run_has_used() -> R
     site.st2(&format!("key set at 127.0.0.1:{}", site.servers[0].port))?;
     std::fs::write(site.sshd.at("name"), "b")?;
     site.approve().await?;
-    site.ends(&id, "succeeded", "3b").await;
+    assert_has(&site.ends(&id, "failed", "3b").await["result"], "The cleanup skipped web1.");
     assert_eq!(site.servers[1].logins(), 0);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_run_fails_if_its_cleanup_has_left_out_protected_hosts() -> Result<()> {
+    let Some(site) = Production::start().await? else { return Ok(()) };
+    let first = site.step("a", "host:web3");
+    let last = site.step("last", "host:web3");
+    let each = site.each("reload", "group:web");
+    site.steps("looping", json!({"steps": [first], "finally": [each, last]}))?;
+    let list = json!({"name": "list", "steps": [each]});
+    site.steps("deep", json!({"steps": [first], "finally": [list, last]}))?;
+    let item = json!({"name": "item", "steps": [first], "finally": [each, last], "allow_failure": true});
+    site.steps("listed", json!({"steps": [item]}))?;
+    site.steps("complete", json!({"steps": [site.each("a", "group:web")], "finally": [each]}))?;
+    site.st2("pack install ./ops")?;
+    site.protect("prod", "group:prod", APPROVAL, json!({})).await?;
+
+    let error =
+        "The cleanup skipped web1, web2. Each is protected by policy default.prod, and this run hasn't used it.";
+    let mut id = String::new();
+    for action in ["ops.listed", "ops.deep", "ops.looping"] {
+        id = site.admin.run(action, json!({})).await?;
+        assert_has(&site.ends(&id, "failed", "333").await["result"], error);
+    }
+    let again = site.rerun(&id, json!({"tasks": ["last"]})).await?;
+    assert_has(&site.ends(&again, "failed", "3").await["result"], error);
+    // The tasks are a second document, as in StackStorm. Neither the table nor the warning is among them.
+    for (options, count) in [(&["-j"][..], 2), (&["-j", "--raw"], 1)] {
+        let printed = site.admin.st2(site.dir.path()).args(["execution", "get", &id]).args(options).output()?.stdout;
+        let documents = serde_json::Deserializer::from_slice(&printed).into_iter::<Value>();
+        assert_eq!(documents.collect::<Result<Vec<_>, _>>()?.len(), count);
+    }
+
+    let complete = site.admin.run("ops.complete", json!({})).await?;
+    site.decide("approve", &["web1", "web2"], "").await?;
+    site.ends(&complete, "succeeded", "112233").await;
+    // After a main step, the whole cleanup runs again.
+    site.st2("policy delete default.prod")?;
+    site.ends(&site.rerun(&again, json!({"tasks": ["a"]})).await?, "succeeded", "12333").await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn protected_hosts_without_a_usable_key_are_reported_early() -> Result<()> {
+    let Some(site) = Production::start().await? else { return Ok(()) };
+    let team = json!({"name": "ops", "packs": ["ops"], "hosts": ["group:web"], "maintainers": ["ana"]});
+    site.apply(json!({"teams": [team]}), "")?;
+    let hosts = json!({"hosts": {"type": "array", "format": "host"}});
+    site.steps("given", json!({"parameters": hosts, "steps": [site.each("a", "{{ hosts }}")]}))?;
+    site.st2("pack install ./ops")?;
+    site.st2("host set keyless --address box --groups prod")?;
+    site.write("prod.yaml", json!({"name": "prod", "resource_ref": "group:prod", "policy_type": APPROVAL}))?;
+    assert_has(site.st2("policy create prod.yaml")?, "These hosts have no stored key: keyless.");
+    assert_has(site.st2("host test keyless")?, "Any run that has that key can get around the policy default.prod");
+    assert!(!site.st2("host test web1")?.contains("get around"));
+
+    // A plain name never gets the stored key, so nobody is asked.
+    let hint = "Did you mean host:web1?";
+    let request = json!({"action": "ops.health", "parameters": {"hosts": "web1"}});
+    let refused = site.ana.call(Method::POST, "/v1/executions", Some(&request)).await?;
+    assert!(refused.text.contains("faultstring") && refused.text.contains(hint), "{}", refused.text);
+    let id = site.ana.run("ops.given", json!({"hosts": ["web1"]})).await?;
+    assert_has(&site.ends(&id, "failed", "").await["result"], hint);
+    assert_eq!(site.admin.get("/v1/executions?action=core.approve").await?, json!([]));
+
+    // The host itself is registered under an unusual spelling.
+    site.st2("host set web2 --address 0x7f.1")?;
+    let id = site.mark_on(&format!("127.0.0.1:{}", site.servers[1].port)).await?;
+    site.decide("reject", &["web2"], "").await?;
+    site.ends(&id, "failed", "").await;
     Ok(())
 }
 

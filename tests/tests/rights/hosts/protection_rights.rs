@@ -82,7 +82,6 @@ async fn host_protection_is_changed_only_by_administrators() -> Result<()> {
         &saved,
         "edit ops.health can get around the policy default.production: the role deployer (ana), and admin",
     );
-    assert_has(&saved, "can't decide yet: zoe.");
     assert_has(site.st2("host get web1")?, "policy default.production, through group:prod");
     assert_has(site.doctor(), "policy default.production (group:prod)");
     assert_has(site.st2("run core.remote hosts=web1 cmd=true --dry-run")?, "wait for approval by ana or zoe");
@@ -185,6 +184,22 @@ fn gaps_are_named(site: &Site) -> Result<()> {
     assert_has(&saved, r#"no host is in the group "prdo". Did you mean "group:prod"?"#);
     assert_has(&saved, r#"exempts "ops.helth", but there is no such action. Did you mean "ops.health"?"#);
     assert_has(&saved, r#"Whoever can set "cmd" of core.remote can get around"#);
+    let timer = json!({"type": "core.st2.IntervalTimer", "parameters": {"unit": "weeks", "delta": 1}});
+    site.write(
+        "rule.yaml",
+        json!({"pack": "web", "name": "weekly", "trigger": timer, "action": {"ref": "web.check"}}),
+    )?;
+    site.write("web/actions/check.yaml", json!({"name": "check", "runner_type": "noop"}))?;
+    std::fs::remove_file(site.path("web/policies/own.yaml"))?;
+    site.st2("pack install ./web")?;
+    site.st2("rule create rule.yaml")?;
+    site.write("production.yaml", PRODUCTION.replace("exempt: [ops.health]", "exempt_schedules: [web.weekly, x.y]"))?;
+    let saved = site.st2("policy update default.production production.yaml")?;
+    let around = "can get around the policy default.production";
+    let team = "the maintainers of team web (wes)";
+    assert_has(&saved, &format!("edit the schedule web.weekly {around}, by letting it run another action: {team}"));
+    assert_has(&saved, &format!("edit web.check {around}: {team}"));
+    assert_has(&saved, &format!("edit the schedule x.y {around}"));
     let retry = json!({"name": "retry", "resource_ref": "group:prod", "policy_type": "action.retry", "parameters": {"retry_on": "failure"}});
     site.write("retry.yaml", retry)?;
     assert_has(site.st2("policy create retry.yaml")?, "This policy protects nothing.");

@@ -222,6 +222,14 @@ pub fn includes_role(held: &str, wanted: &str) -> bool {
     parse(held).zip(parse(wanted)).is_some_and(|((team, rank), (other, lowest))| team == other && rank <= lowest)
 }
 
+/// Returns the users and groups whose membership in a team includes a role.
+pub fn members_with<'a>(teams: &'a Teams, role: &'a str) -> impl Iterator<Item = &'a String> {
+    let levels = teams.iter().flat_map(|team| Level::OF_MEMBERS.map(|level| (team, level)));
+    levels
+        .filter(move |(team, level)| includes_role(&level.role_name(team), role))
+        .flat_map(|(team, level)| level.members(team))
+}
+
 /// Returns the assignments that record which of a user's groups are members of teams.
 pub fn group_assignments(teams: &Teams, user: &str, groups: &[String]) -> Vec<RoleAssignment> {
     let is_own =

@@ -1,22 +1,21 @@
 //! The policy `action.approval`: each execution of an action [waits](super::awaited_approvals) for an approval of its own.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use expr::FetchedKeys;
-use model::execution::hosts::{LABEL_SEPARATOR, host_names};
+use model::execution::context::RetryState;
 use model::execution::{Continuation, UntrustedText};
-use model::host::selection::HostSelection;
-use model::host::selector::Selector;
 use model::{Execution, Id, Object, Policy, ResourceSnapshot};
 use serde_json::Value;
 
 use super::changes::can_quote_settings;
+pub use super::host_lines::host_lines;
 use super::{AdmittedExecution, ExecutionRequest, Origin, awaited_approvals, inquiry_settings};
 use crate::executions::basis::baseline::pack_of;
 use crate::executions::record::draft;
 use crate::executions::record::mask::ExecutionMask;
 use crate::executions::record::secrets::ExecutionSecrets;
+use crate::executions::report::completion_triggers::previous_attempt;
 use crate::executions::show::view;
 use crate::executions::wait::approval;
 use crate::executions::wait::exempt_schedules::{EXEMPT_SCHEDULES, is_exempt_tick};
@@ -32,7 +31,6 @@ const ACTION: &str = "core.approve";
 const MAX_ACTION_TITLE_CHARS: usize = 100;
 /// Room for the parameters in an approval's details, in characters. The policy's own details take up to 2,000 more.
 const MAX_PARAMETER_CHARS: usize = 6_000;
-const MAX_HOSTS_CHARS: usize = 500;
 /// Length to which each parameter is cut if they don't fit together.
 const SHORT_PARAMETER_CHARS: usize = 300;
 
@@ -51,19 +49,14 @@ pub(super) fn approval_id(guarded: Id) -> Id {
 }
 
 /// The parts of a question that depend on the policy's target.
-pub(super) struct Subject {
-    /// Id of the approval.
-    pub id: Id,
-    /// Follows the action in the default title.
-    pub title: &'static str,
-    /// Precede the description of the execution.
-    pub lines: Vec<String>,
-}
-
-impl Subject {
-    pub fn action(guarded: &Execution) -> Self {
-        Self { id: approval_id(guarded.id), title: "", lines: Vec::new() }
-    }
+pub(super) enum Subject {
+    Action,
+    Hosts {
+        /// Id of the approval.
+        id: Id,
+        /// Name the hosts.
+        lines: Vec<String>,
+    },
 }
 
 /// Puts the policy's approval in front of a new execution. `continuation` is that of the re-run which it is or belongs to.
@@ -75,7 +68,7 @@ pub(super) async fn add_approval(
     continuation: Option<Box<Continuation>>,
 ) -> Result<()> {
     let snapshots = admitted.snapshots.first_chunk().cloned();
-    let subject = Subject::action(&admitted.execution);
+    let subject = Subject::Action;
     let approval = question(services, policy, &admitted.execution, fixed, snapshots, continuation, subject).await?;
     admitted.execution.policy_approval = Some(approval.execution.id);
     awaited_approvals::add(services, admitted, approval)
@@ -89,12 +82,12 @@ pub(super) async fn question(
     fixed: FixedSettings,
     snapshots: Option<[Arc<ResourceSnapshot>; 2]>,
     continuation: Option<Box<Continuation>>,
-    Subject { id, title: place, mut lines }: Subject,
+    subject: Subject,
 ) -> Result<AdmittedExecution> {
-    // Before its start, only a draft has authors. Its snapshot may not be stored yet.
-    let is_draft = match guarded.attempt {
-        0 => !guarded.authors.is_empty(),
-        _ => draft::definition(services, guarded).await?.is_some(),
+    // The snapshot of a new draft isn't stored yet.
+    let draft = match &snapshots {
+        Some([action, _]) => draft::in_snapshot(action).map(str::to_owned),
+        None => draft::definition(services, guarded).await?,
     };
     let snapshots = match snapshots {
         Some(snapshots) => snapshots,
@@ -103,16 +96,29 @@ pub(super) async fn question(
             [plan.action_snapshot.clone(), plan.runner_snapshot.clone()]
         }
     };
-    let title = match snapshots[0].body["title"].as_str().filter(|title| !title.trim().is_empty()) {
-        Some(title) => format!("Run {title:.MAX_ACTION_TITLE_CHARS$} ({}){place}?", guarded.action),
-        None => format!("Run {}{place}?", guarded.action),
+    let name = match snapshots[0].body["title"].as_str().filter(|title| !title.trim().is_empty()) {
+        Some(title) => format!("{title:.MAX_ACTION_TITLE_CHARS$} ({})", guarded.action),
+        None => guarded.action.clone(),
+    };
+    let mut lines = kind_of_run(services, guarded, draft.is_some()).await?;
+    let (id, title, hosts, code) = match subject {
+        Subject::Action => {
+            (approval_id(guarded.id), format!("Run {name}?"), host_lines(services, guarded).await?, None)
+        }
+        Subject::Hosts { id, lines: hosts } => {
+            lines.extend(hosts);
+            let article = if draft.is_some() { "a draft of " } else { "" };
+            // These approvers may have no right to view the execution, where others read the draft.
+            (id, format!("{} {article}{name} on protected hosts?", verb(guarded)), Vec::new(), draft)
+        }
     };
     let shown = shown_parameters(services, guarded, &fixed, snapshots).await?;
     let mut parameters = policy.parameters.clone();
     parameters.retain(|name, value| name != EXEMPT_SCHEDULES && name != Policy::EXEMPT && !value.is_null());
     parameters.entry("title").or_insert_with(|| title.into());
     let introduction = parameters.get("details").and_then(Value::as_str).unwrap_or_default();
-    lines.extend(describe(services, policy, guarded, is_draft, shown));
+    lines.extend(describe(services, policy, guarded, hosts, shown));
+    lines.extend(code.as_deref().map(quote_draft));
     let details = format!("{introduction}\n\n{}", lines.join("\n"));
     parameters.insert("details".to_owned(), details.trim().into());
     let request = ExecutionRequest { settings: fixed, ..request(services, guarded, parameters, continuation)? };
@@ -142,12 +148,48 @@ pub(super) fn request(
     })
 }
 
+fn retry_of(execution: &Execution) -> Option<&RetryState> {
+    execution.context.server.policies.get()?.retry.get().map(|retry| &**retry)
+}
+
+fn verb(execution: &Execution) -> &'static str {
+    match execution.context.server.rerun.get() {
+        _ if retry_of(execution).is_some() => "Retry",
+        Some(_) => "Re-run",
+        None => "Run",
+    }
+}
+
+/// Returns the lines that say how an execution differs from a new run of the saved action.
+async fn kind_of_run(services: &Services, execution: &Execution, is_draft: bool) -> Result<Vec<String>> {
+    let failed = Box::pin(previous_attempt(services, execution)).await?;
+    let of_failed = failed.map(|failed| format!(" of execution {}", failed.id)).unwrap_or_default();
+    let retry = retry_of(execution).and_then(|retry| {
+        Some(format!(
+            "This is retry {}{of_failed}, which the policy {} has started.",
+            retry.retry_count.get()?,
+            retry.applied_policy.get()?
+        ))
+    });
+    let part = if execution.completes().is_some() { "only what has failed in " } else { "" };
+    let original = execution.context.server.rerun.get().and_then(|link| link.original.get());
+    let rerun = original.map(|original| format!("This is a re-run of {part}execution {original}."));
+    let draft = is_draft.then(|| "It runs a draft instead of the saved workflow.".to_owned());
+    Ok(retry.or(rerun).into_iter().chain(draft).collect())
+}
+
+/// The indentation keeps the code from passing for further lines of the question.
+fn quote_draft(code: &str) -> String {
+    let lines = Vec::from_iter(code.split(['\n', '\r']).filter(|line| !line.is_empty()));
+    format!("\nThe draft:\n    {}", lines.join("\n    "))
+}
+
 /// Returns the lines that say what the approval covers.
 fn describe(
     services: &Services,
     policy: &Policy,
     execution: &Execution,
-    is_draft: bool,
+    hosts: Vec<String>,
     parameters: Object,
 ) -> Vec<String> {
     let mut lines = vec![format!("Action: {}", execution.action), format!("Policy: {}", policy.reference)];
@@ -157,13 +199,10 @@ fn describe(
     lines.extend(execution.cause.iter().map(|cause| format!("Rule: {}", cause.rule_ref)));
     lines.extend(execution.started_by.iter().map(|user| format!("Started by: {user}")));
     lines.extend(execution.pool.unless_default().map(|pool| format!("Pool: {pool}")));
-    lines.extend(host_lines(execution));
+    lines.extend(hosts);
     lines.extend(execution.delay.map(|_| format!("Not before: {}", execution.ready_at())));
     let reason = execution.context.window_override().and_then(|decision| decision.reason.as_deref());
     lines.extend(reason.map(|reason| format!("Overrides windows: {}", Value::from(reason))));
-    if is_draft {
-        lines.push("It runs a draft instead of the saved workflow.".to_owned());
-    }
     if let Some(link) = execution.context.server.rerun.get().filter(|_| execution.continued().is_some()) {
         lines.push(format!("Continues from: {:.SHORT_PARAMETER_CHARS$}", Value::from(link.tasks.texts()).to_string()));
     }
@@ -183,31 +222,6 @@ fn describe(
         ));
     }
     lines
-}
-
-/// Names the hosts of an execution for its approvers: registered ones, and plain addresses that aren't secret.
-pub fn host_lines(execution: &Execution) -> Vec<String> {
-    let none = HostSelection::default();
-    let selection = execution.selection.as_deref().unwrap_or(&none);
-    let selected = Vec::from_iter(selection.lists.values().flat_map(|list| &list.items).map(String::as_str));
-    let mut named =
-        BTreeSet::from_iter(selected.iter().flat_map(|item| item.split(LABEL_SEPARATOR)).flat_map(host_names));
-    named.extend(selection.hosts.keys().map(String::as_str));
-    // Lists without a selector aren't part of the selection.
-    let recorded = execution.hosts.iter().flat_map(|hosts| hosts.names()).map(String::as_str);
-    let items = recorded.filter(|name| !named.contains(name)).chain(selected.iter().copied());
-    let hosts = BTreeSet::from_iter(
-        items.map(|item| Selector::host_in(item).map_or_else(|| format!("the address {item:?}"), str::to_owned)),
-    );
-    let line = |(label, names): (&str, BTreeSet<String>)| {
-        let (count, list) = (names.len(), Vec::from_iter(names).join(", "));
-        let rest = if list.len() > MAX_HOSTS_CHARS { "… (the execution lists all)" } else { "" };
-        (count > 0).then(|| format!("{label} ({count}): {list:.MAX_HOSTS_CHARS$}{rest}"))
-    };
-    [("Hosts", hosts), ("Skipped hosts", selection.skipped.keys().cloned().collect())]
-        .into_iter()
-        .filter_map(line)
-        .collect()
 }
 
 /// Returns the given parameters and the action's defaults, with secrets masked.

@@ -47,6 +47,7 @@ pub(crate) mod facts;
 mod failed_hosts;
 mod firing;
 mod history;
+mod host_lines;
 pub mod hosts;
 mod input_files;
 mod inquiry_settings;

@@ -64,7 +64,7 @@ async fn ask(services: &Services, execution: StoredExecution) -> Result<StoredEx
         Verdict::Ask(Question::Policy(policy)) => {
             is_by_policy = true;
             let fixed = FixedSettings::default();
-            let subject = approval_policy::Subject::action(&execution);
+            let subject = approval_policy::Subject::Action;
             let continuation = execution.continuation.clone();
             approval_policy::question(services, &policy, &execution, fixed, None, continuation, subject).await?
         }

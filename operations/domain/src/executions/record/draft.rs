@@ -56,5 +56,10 @@ pub async fn definition(services: &Services, execution: &Execution) -> Result<Op
         return Ok(None);
     }
     let snapshot = services.catalog.snapshot(execution.action_snapshot).await?;
-    Ok(snapshot.and_then(|snapshot| Some(snapshot.body.get(DEFINITION)?.as_str()?.to_owned())))
+    Ok(snapshot.and_then(|snapshot| in_snapshot(&snapshot).map(str::to_owned)))
+}
+
+/// Returns the definition in the snapshot of a draft's action.
+pub(crate) fn in_snapshot(action: &ResourceSnapshot) -> Option<&str> {
+    action.body.get(DEFINITION)?.as_str()
 }

@@ -19,7 +19,7 @@ pub fn is_guard(execution: &Execution) -> bool {
 }
 
 /// Returns what an approval is about, if a policy on hosts has asked for it.
-pub(crate) fn protected_hosts(approval: &Execution) -> Option<&ProtectedHosts> {
+pub fn protected_hosts(approval: &Execution) -> Option<&ProtectedHosts> {
     approval.coverage.as_ref()?.protected.first().filter(|_| is_guard(approval))
 }
 

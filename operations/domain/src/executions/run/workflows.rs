@@ -54,6 +54,11 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
         Ok(Vec::new())
     }
 
+    /// Returns the constant hosts of the main tasks in a workflow's current file.
+    async fn written_hosts(&self, _workflow: &Action) -> Result<Vec<PlannedHosts>> {
+        Ok(Vec::new())
+    }
+
     /// Deletes a part of the stored state of a completed execution's workflow, unless the workflow continues under
     /// another execution. Returns `true` if there is more to delete.
     async fn delete_state(&self, execution: &Execution) -> Result<bool>;

@@ -6,7 +6,7 @@ use model::{Execution, Policy, TriggeredBy};
 use crate::{Result, Services};
 
 /// The parameter that names the rules whose ticks need no approval.
-pub(in crate::executions) const EXEMPT_SCHEDULES: &str = "exempt_schedules";
+pub const EXEMPT_SCHEDULES: &str = "exempt_schedules";
 
 /// Returns `true` if the timer of a schedule that the policy exempts has started the execution.
 pub(in crate::executions) async fn is_exempt_tick(

@@ -44,7 +44,7 @@ pub struct Inquiry {
     /// The TTL as it was given, which may be zero or negative.
     given_ttl: Option<Number>,
     pub approval: Option<Approval>,
-    subject: Option<Id>,
+    pub subject: Option<Id>,
     pub requested_by: Option<String>,
     protection: Option<HostProtection>,
 }

@@ -3,7 +3,7 @@
 pub mod approval;
 pub mod approval_events;
 pub mod approval_settings;
-pub(super) mod exempt_schedules;
+pub mod exempt_schedules;
 pub mod freeze;
 pub mod inquiry;
 pub mod permits;

@@ -15,10 +15,12 @@ pub enum Planned {
     Input { task: String, item: Option<u32>, action: String, input: Json },
     /// An item of a step that loops over hosts.
     Host(String),
+    /// The `for_each` of such a step, as it is written.
+    Loop { action: String, list: String },
 }
 
-/// Returns the launches in the outbox, and the items of the loops that are under way. The input of an item is left out if
-/// it depends on the datastore or on the pack's configuration.
+/// Returns the launches in the outbox, the items of the loops that are under way, and the written inputs of later tasks.
+/// The input of an item is left out if it depends on the datastore or on the pack's configuration.
 pub async fn planned(state: &dyn Reader, head: &WorkflowRow, now: Timestamp) -> Result<Vec<Planned>> {
     let loader = Loader::new(state, head.id);
     let mut found = Vec::new();
@@ -40,5 +42,10 @@ pub async fn planned(state: &dyn Reader, head: &WorkflowRow, now: Timestamp) -> 
         let hosts = items.filter(|item| step.has_item_as_host || model::host::selector::has_selector(item));
         found.extend(hosts.map(|item| Planned::Host(item.to_owned())));
     }
+    let program = conductor.program();
+    let staged = conductor.state().staged.values().filter(|staged| !staged.completed).map(|staged| &*staged.id);
+    let active = conductor.state().tasks.iter().filter(|task| !task.status.is_completed() && !task.is_superseded);
+    let current = staged.chain(active.map(|task| &*task.id)).filter_map(|task| program.graph.node_of(task));
+    found.extend(super::later_inputs::from_tasks(program, current.collect()));
     Ok(found)
 }

@@ -41,6 +41,7 @@ pub async fn select_items(
         // A plain address stays in the list, and its task is refused.
         unused.retain(|name, _| resolver.selection.hosts.contains_key(name));
         items.retain(|item| Selector::host_in(item).is_none_or(|name| !unused.contains_key(name)));
+        Box::pin(protection::left_out::record(services, workflow, &unused)).await?;
     }
     if let Some(rerun) = workflow.continuation.as_ref().filter(|_| purpose != Purpose::Cleanup) {
         require_none_skipped(&resolver.selection, &rerun.failed_hosts)?;

@@ -41,6 +41,10 @@ impl Reach {
 
     /// Leaves out the hosts that only an attempt can determine.
     pub async fn before_start(services: &Services, execution: &Execution) -> Result<Self> {
+        // Such a workflow reaches a plain address only through a task with credentials of its own, and that task asks.
+        if execution.action_is_workflow && services.settings.team_without_node_keys(execution).is_some() {
+            return Ok(Self::new(execution, &WrittenHosts::default()));
+        }
         let names_hosts = match Plan::of_execution(services, execution).await {
             Ok(plan) => !plan.host_parameters.is_empty(),
             // The snapshot of a draft or a step is stored with its execution, and the claim reads it.

@@ -8,50 +8,66 @@ use model::{Execution, Policy, Status};
 use store::{Condition, StoreExt};
 
 use crate::executions::record::kinds;
+use crate::executions::run::workflows::PlannedHosts;
 use crate::executions::wait::protected_hosts::Reach;
 use crate::executions::wait::protected_hosts::run::{self, Run};
 use crate::hosts::{self, lists};
 use crate::{Result, Services};
 
 const PAGE_SIZE: u64 = 100;
+/// Maximum number of workflows whose files are read for one question.
+const MAX_FILES: usize = 50;
 
-/// Returns the protected hosts of the loops around a task, and of the tasks of its run that haven't started.
+/// Returns the protected hosts of the loops around a task, of the tasks of its run that haven't started, and those that
+/// its later tasks name as constants. `task` may also be the run's outermost execution.
 pub(super) async fn protected_hosts(
     services: &Services,
     run: &Run,
     task: &Execution,
     policy: &Policy,
 ) -> Result<BTreeSet<String>> {
-    if run.above.is_empty() {
-        return Ok(BTreeSet::new());
-    }
     // The workflows come first, because they forget a launch only after its task is stored.
-    let mut reach = of_workflows(services, run, policy).await?;
-    reach.add(of_waiting_tasks(services, run.root(task), policy).await?);
+    let mut reach = of_workflows(services, run, task, policy).await?;
+    if !run.above.is_empty() {
+        reach.add(of_waiting_tasks(services, run.root(task), policy).await?);
+    }
     let found = reach.hosts(services).await?.into_values();
     Ok(found.filter(|host| policy.protects(host)).map(|host| host.name).collect())
 }
 
-async fn of_workflows(services: &Services, run: &Run, policy: &Policy) -> Result<Reach> {
+async fn of_workflows(services: &Services, run: &Run, task: &Execution, policy: &Policy) -> Result<Reach> {
     let mut reach = Reach::default();
     let Some(workflows) = services.workflows() else { return Ok(reach) };
     let mut groups = BTreeMap::new();
     for selection in run.above.iter().filter_map(|workflow| workflow.selection.as_ref()) {
         groups.extend(selection.groups.clone());
     }
+    let mut pending = Vec::new();
     for workflow in &run.above {
-        for planned in workflows.planned_hosts(workflow).await? {
-            // The admission of the task reports a faulty list.
-            let Ok(named) = lists::groups_in(&planned.list) else { continue };
-            if policy.exempts(&planned.action) {
-                continue;
+        pending.extend(workflows.planned_hosts(workflow).await?);
+    }
+    // A draft doesn't run the saved file, and a re-run from tasks runs only a part. Before its start, only a draft has authors.
+    if run.above.is_empty() && task.authors.is_empty() && task.continued().is_none() {
+        pending.push(PlannedHosts { action: task.action.clone(), list: String::new() });
+    }
+    let mut read = BTreeSet::new();
+    while let Some(planned) = pending.pop() {
+        // The admission of the task reports a faulty list.
+        let Ok(named) = lists::groups_in(&planned.list) else { continue };
+        if policy.exempts(&planned.action) {
+            continue;
+        }
+        for group in named {
+            if !groups.contains_key(group) {
+                groups.insert(group.to_owned(), hosts::in_group(services, group).await?.into_keys().collect());
             }
-            for group in named {
-                if !groups.contains_key(group) {
-                    groups.insert(group.to_owned(), hosts::in_group(services, group).await?.into_keys().collect());
-                }
-            }
-            reach.add(Reach::of_items(&lists::expand(&planned.list, &groups).unwrap_or_default()));
+        }
+        reach.add(Reach::of_items(&lists::expand(&planned.list, &groups).unwrap_or_default()));
+        if read.len() < MAX_FILES
+            && let Some(plan) = services.catalog.plan(&planned.action).await?.filter(|plan| plan.is_workflow())
+            && read.insert(planned.action)
+        {
+            pending.extend(workflows.written_hosts(&plan.action).await?);
         }
     }
     Ok(reach)

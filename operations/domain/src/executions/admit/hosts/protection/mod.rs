@@ -3,9 +3,13 @@
 //! This module reads the facts, and [`obstacles`] judges them. Admission and the claim let work wait. The check before
 //! each login, [`require_for_login`], has the last word: it reads the policies from the store, and can only refuse.
 
+mod deciders;
 mod foresight;
+pub mod left_out;
+mod node_keys;
 pub(crate) mod question;
 mod used;
+mod wording;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,12 +19,14 @@ use model::execution::Purpose;
 use model::{Execution, Policy, Status, Timestamp};
 use store::{Condition, Query, StoreExt};
 
+pub use self::deciders::asking_policy;
 pub use self::question::awaited;
 use crate::executions::admit::AdmittedExecution;
 use crate::executions::basis::protection::{Obstacle, ObstacleKind, Protection, obstacles};
 use crate::executions::basis::purpose;
 use crate::executions::record::hosts::set_selection;
 use crate::executions::update;
+use crate::executions::wait::protected_hosts::run::Run;
 use crate::executions::wait::protected_hosts::{Reach, applying};
 use crate::executions::wait::window;
 use crate::secrets::masking::SecretTexts;
@@ -82,7 +88,11 @@ pub(in crate::executions::admit) async fn admit(services: &Services, admitted: &
         match obstacle.kind {
             ObstacleKind::Unapproved if admitted.execution.parent.is_some() => asks_later = true,
             ObstacleKind::Unapproved => Box::pin(question::add(services, admitted, obstacle)).await?,
-            ObstacleKind::Unused => skip(&mut admitted.execution, &obstacle),
+            ObstacleKind::Unused => {
+                let hosts = obstacle.hosts.iter().map(|name| (name.clone(), skip_reason(&obstacle))).collect();
+                Box::pin(left_out::record(services, &admitted.execution, &hosts)).await?;
+                skip(&mut admitted.execution, &obstacle);
+            }
             ObstacleKind::Closed => {}
         }
     }
@@ -155,11 +165,22 @@ pub(super) async fn require_for_login(services: &Services, execution: &Execution
     Err(DomainError::Invalid(obstacle.refusal()))
 }
 
-/// Returns the policies on hosts that would hold up an admitted execution before it starts.
+/// Returns the policies on hosts that would hold up an admitted execution before it starts, and the approvals that the
+/// constant hosts of its tasks need.
 pub async fn preview(services: &Services, execution: &Execution) -> Result<Vec<HostProtection>> {
     let at = execution.ready_at().max(services.now());
     let mut shown = Vec::new();
-    for Obstacle { policy, hosts, .. } in obstacles(Purpose::Main, &before_start(services, execution, at).await?) {
+    let mut found = obstacles(Purpose::Main, &before_start(services, execution, at).await?);
+    let run = Run::of(services, execution).await?;
+    for policy in services.catalog.host_policies().await?.iter().filter(|policy| policy.is_approval()) {
+        let hosts = Box::pin(foresight::protected_hosts(services, &run, execution, policy)).await?;
+        match found.iter_mut().find(|known| known.policy.reference == policy.reference) {
+            Some(known) => known.hosts.extend(hosts),
+            None if hosts.is_empty() => {}
+            None => found.push(Obstacle { kind: ObstacleKind::Unapproved, policy: policy.clone(), hosts }),
+        }
+    }
+    for Obstacle { policy, hosts, .. } in found {
         shown.push(HostProtection {
             policy: policy.reference.clone(),
             kind: if policy.is_window() { ProtectionKind::Window } else { ProtectionKind::Approval },

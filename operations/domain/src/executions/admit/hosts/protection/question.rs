@@ -12,7 +12,7 @@ use model::host::protection::ProtectedHosts;
 use model::{Execution, Id, Policy, Status};
 use store::{Batch, Condition, StoreExt};
 
-use super::foresight;
+use super::{deciders, foresight, node_keys, wording};
 use crate::executions::admit::{AdmittedExecution, approval_policy, awaited_approvals, consents, submit};
 use crate::executions::basis::protection::{Obstacle, list};
 use crate::executions::record::update::change_stored;
@@ -30,7 +30,11 @@ fn next_id(root: &Execution, policy: &Policy) -> Id {
 }
 
 /// Puts an approval in front of a new run.
-pub(super) async fn add(services: &Services, admitted: &mut AdmittedExecution, lacking: Obstacle) -> Result<()> {
+pub(super) async fn add(services: &Services, admitted: &mut AdmittedExecution, mut lacking: Obstacle) -> Result<()> {
+    let root = &admitted.execution;
+    node_keys::require_usable_login(services, root, &lacking).await?;
+    let run = Run::of(services, root).await?;
+    lacking.hosts.extend(Box::pin(foresight::protected_hosts(services, &run, root, &lacking.policy)).await?);
     let approval = prepare(services, &admitted.execution, None, admitted.snapshots.first_chunk().cloned(), lacking);
     let approval = approval.await?;
     // A run with a coverage withdraws its open questions when it ends.
@@ -54,14 +58,20 @@ async fn prepare(
             "A run can ask for protected hosts {MAX_APPROVALS} times. Name the hosts in a parameter that has format: host."
         )));
     }
-    let mut lines = vec![format!("Protected hosts ({}): {}", hosts.len(), list(&hosts))];
-    lines.extend(task.map(|task| format!("Waiting to start: {}", task.action)));
+    let lines = Box::pin(wording::lines(services, root, task, &hosts)).await?;
     let id = next_id(root, &policy);
-    let subject = approval_policy::Subject { id, title: " on protected hosts", lines };
+    let subject = approval_policy::Subject::Hosts { id, lines };
     let continuation = root.continuation.clone();
     let question =
         approval_policy::question(services, &policy, root, Default::default(), snapshots, continuation, subject);
     let mut approval = Box::pin(question).await?;
+    if let Some(reason) = Box::pin(deciders::why_nobody(services, &policy, &approval.execution)).await? {
+        return Err(DomainError::Invalid(format!(
+            "Policy {} protects {}, and nobody can approve this run: {reason}.",
+            policy.reference,
+            list(&hosts)
+        )));
+    }
     let asked = ProtectedHosts { approval: id, policy: policy.reference.clone(), hosts };
     approval.execution.coverage.get_or_insert_default().protected = vec![asked];
     Ok(approval)
@@ -93,6 +103,7 @@ pub(in crate::executions::admit) async fn ask(
     let approval = match services.store.read::<Execution>(next_id(root, &lacking.policy)).await? {
         Some(approval) => Arc::new(approval),
         None => {
+            node_keys::require_usable_login(services, execution, &lacking).await?;
             let mut foreseen = Box::pin(foresight::protected_hosts(services, &run, execution, &lacking.policy)).await?;
             foreseen.retain(|name| given.iter().all(|given| !given.hosts.contains(name)));
             lacking.hosts.extend(foreseen);
