@@ -11,8 +11,8 @@ use crate::{choices, execution_files};
 /// Maximum number of files that the notes name.
 const MAX_FILES: usize = 20;
 
-/// For the question of a policy on hosts, shows the policy and the hosts. The table leaves out the schema, which only
-/// repeats the notes.
+/// Adds the policy and the hosts to an approval that a policy on hosts has requested. Human-readable output omits the
+/// schema, which only repeats the notes.
 pub fn add_protection(context: &Context, inquiry: &mut Value, order: &mut Vec<&str>) {
     let Some(protection) = inquiry.get("protection").cloned() else { return };
     if context.style.format != Format::Human {

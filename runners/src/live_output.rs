@@ -145,7 +145,8 @@ impl LiveOutput {
         self.write_to(StoredLog::new(has_labels));
     }
 
-    /// Declares, before the first output, that it follows whatever other nodes have stored for the attempt.
+    /// Makes this node's output continue after whatever other nodes have stored for the attempt. Call it before the
+    /// first output.
     pub(crate) fn continue_stored(&self) {
         self.write_to(StoredLog::continuing());
     }

@@ -19,7 +19,7 @@ type Chunk = (OutputType, String);
 pub(crate) struct StoredLog {
     /// Set if each line begins with the name of its host. Only the lines of one host keep their order.
     has_labels: bool,
-    /// Set if each node reads the same output.
+    /// Set if a node that adopts the attempt reads the same output again.
     is_repeated: bool,
     /// By whether the stream is stderr, and by label.
     ahead: HashMap<(bool, String), Lead>,
@@ -39,7 +39,7 @@ impl StoredLog {
         Self { has_labels, is_repeated: true, ahead: HashMap::new() }
     }
 
-    /// Returns a log for output that is this node's own, of which nothing is left out.
+    /// Returns a log that appends all of this node's output, because none of it repeats what other nodes have stored.
     pub fn continuing() -> Self {
         Self { is_repeated: false, ..Self::new(false) }
     }

@@ -17,7 +17,7 @@ use crate::common::Bed;
 #[derive(Debug, Default)]
 struct Nodes {
     are_upgraded: AtomicBool,
-    /// Set if those that aren't upgraded run release 0.5.0.
+    /// Set if the nodes that aren't upgraded run release 0.5.0.
     have_steps: bool,
 }
 

@@ -12,7 +12,7 @@ use crate::error::Result;
 use crate::output::{Format, value};
 
 const COLUMNS: [&str; 6] = ["name", "login", "groups", "key", "state", "last_test"];
-/// A further column, if policies protect some of the hosts.
+/// Name of the column that is added if a policy protects any of the hosts.
 const PROTECTION: &str = "protection";
 
 /// Returns `true` if the fields of the API are wanted.

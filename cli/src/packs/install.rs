@@ -76,7 +76,8 @@ async fn install(context: &Context) -> Result<()> {
     })
 }
 
-/// Warns if a name in the index or on GitHub is also the path of a pack on this machine.
+/// Warns if `source` is taken as a pack in the index or on GitHub, although a local directory of that name holds a
+/// pack.
 async fn warn_of_directory(source: &str) {
     let path = Path::new(source);
     if upload::is_local(source) || path.is_absolute() {

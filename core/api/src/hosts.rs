@@ -55,7 +55,7 @@ pub struct HostPolicy {
     pub kind: crate::executions::ProtectionKind,
     /// The selector that covers the host.
     pub through: String,
-    /// Its effect, for people.
+    /// A description of the policy's effect, for display.
     pub description: String,
 }
 

@@ -50,7 +50,7 @@ pub struct Inquiry {
     /// For an approval: the person who asked, or else the user whom the work runs as.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested_by: Option<String>,
-    /// For the approval of a policy on hosts: all hosts that it is about.
+    /// For an approval that a policy on hosts has requested: the policy, and all hosts that the approval covers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protection: Option<crate::executions::HostProtection>,
 }

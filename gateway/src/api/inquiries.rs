@@ -100,7 +100,8 @@ async fn concerning_caller(ctx: &RequestContext, permission: Permission) -> Resu
     Ok(Condition::any([visibility::permitted(ctx, Permission::ExecutionView, &[]).await?, vec![asked]]))
 }
 
-/// Widens the `permitted` conditions by those results of `find` in which a policy on hosts that names the caller asks.
+/// Extends the `permitted` conditions, so that they also match the approvals that the caller may decide because a
+/// policy on hosts names them. Only the results of `find` are considered.
 async fn or_naming_caller(ctx: &RequestContext, find: &Query, permitted: Vec<Condition>) -> Result<Vec<Condition>> {
     let mandate = Mandate::of(ctx.services(), &ctx.identity).await?;
     if mandate.is_empty() || permitted.is_empty() {
@@ -160,7 +161,8 @@ pub(super) async fn is_asked_about(ctx: &RequestContext, execution: &Execution) 
     Ok(false)
 }
 
-/// Returns `true` if the caller may decide only because a policy on hosts names them. The run's files aren't theirs to read.
+/// Returns `true` if the caller may decide only because a policy on hosts names them. Such a caller may not read the
+/// run's files.
 async fn is_only_named(ctx: &RequestContext, question: &Execution) -> Result<bool> {
     Ok(is_named(ctx.services(), &ctx.identity, question).await?
         && !ctx.identity.grants.can_decide_approval(&find_inquirer(ctx.services(), question).await?.1))

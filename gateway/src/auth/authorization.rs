@@ -167,7 +167,9 @@ pub async fn check(services: &Services, identity: &Identity, permission: Permiss
     require_on(identity, permission, &target)
 }
 
-/// Returns `true` if a policy on hosts names the caller, and asks in the inquiry of the path. The handler limits a list.
+/// Returns `true` if the inquiry in the request's path comes from a policy on hosts that names the caller.
+///
+/// For a list, it is enough that any such policy names the caller, because the handler filters the list.
 async fn is_asked(services: &Services, identity: &Identity, permission: Permission, params: &Params) -> Result<bool> {
     if permission == Permission::InquiryList {
         return Ok(!Mandate::of(services, identity).await?.is_empty());
@@ -255,7 +257,7 @@ pub async fn find_inquirer(services: &Services, asks: &Execution) -> Result<(Opt
     let teams = services.rbac.teams().await?;
     let team = team_of_inquiry(&teams, asks, parent.as_deref()).map(|team| team.name.clone());
     let target = match &parent {
-        // A step of a nested list asks for the workflow that has the list.
+        // For a step in a nested list, the permission is checked on the workflow that contains the list.
         Some(list) if asks.context.task().is_some() => Target::action(list.registered_action()),
         Some(parent) => Target::action(&parent.action),
         None => Target::plain("inquiry"),

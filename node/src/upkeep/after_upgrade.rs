@@ -46,7 +46,7 @@ async fn complete_packs(services: &Services) -> Result<()> {
     Ok(())
 }
 
-/// Raises the store's format whenever the data begins to rely on a safeguard that a further release would ignore.
+/// Raises the store's format whenever the data begins to rely on a safeguard that an older release would ignore.
 async fn keep_older_releases_out(services: &Services) {
     let watched = [
         RbacSwitch::COLLECTION,

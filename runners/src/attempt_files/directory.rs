@@ -54,7 +54,8 @@ impl FileOwner {
 #[derive(Debug)]
 pub(crate) struct Directory {
     path: PathBuf,
-    /// Set if the directory is in memory. It is then the only entry of this parent, which is removed with it.
+    /// Set if the directory is in memory. This parent then contains nothing else, and is removed along with the
+    /// directory.
     own_parent: Option<PathBuf>,
     is_removed: bool,
 }

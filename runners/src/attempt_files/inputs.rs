@@ -28,7 +28,8 @@ pub(super) struct Inputs {
     secret: Option<Directory>,
     /// Each is in a directory of its own, because names may be equal.
     pub files: Vec<InputFile>,
-    /// For a remote action: the name of the directory in its parameters. It needs no quotes, and occurs nowhere else.
+    /// For a remote action, the text that stands for the directory in its parameters. It needs no shell quoting, and
+    /// occurs nowhere else.
     pub placeholder: Option<String>,
     /// The content of the secret files that are short texts.
     pub secret_texts: Vec<Secret>,
@@ -125,7 +126,8 @@ impl Inputs {
         value
     }
 
-    /// Hands the copies over. The outermost directories come last, so that nothing can be replaced meanwhile. Blocks.
+    /// Gives the copies to `owner`. The outermost directories come last, so that the owner can't replace anything
+    /// before this function is done. Blocks.
     pub fn grant(&self, owner: FileOwner) -> io::Result<()> {
         for InputFile { path: file, .. } in &self.files {
             owner.grant(file, 0o644)?;

@@ -15,15 +15,18 @@ use super::directory;
 
 const MEMORY: &str = "/dev/shm";
 
-/// Returns an unused path for a parent, or `None` if the system has no memory that the node can write files to. `root` is
-/// the node's directory on the disk. Blocks.
+/// Returns an unused path for a new parent directory in memory.
+///
+/// Returns `None` if the system has no writable tmpfs there. `root` is the node's directory on the disk, which
+/// identifies the node. Blocks.
 pub(super) fn new_parent(root: &Path) -> Option<PathBuf> {
     let memory = Path::new(MEMORY);
     let is_usable = is_tmpfs(memory) && access(memory, AccessFlags::W_OK | AccessFlags::X_OK).is_ok();
     is_usable.then(|| memory.join(format!("{}{:032x}", prefix(root), rand::random::<u128>())))
 }
 
-/// Removes all parents of the node with this directory on the disk. Blocks.
+/// Removes all of this node's directories in memory. `root` is the node's directory on the disk, which identifies the
+/// node. Blocks.
 pub(super) fn remove_all(root: &Path) {
     let prefix = prefix(root);
     for entry in fs::read_dir(MEMORY).into_iter().flatten().flatten() {

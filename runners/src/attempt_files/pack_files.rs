@@ -11,7 +11,7 @@ use super::inputs::{InputFile, Inputs, failed};
 use super::root;
 use crate::runner::{Attempt, AttemptError};
 
-/// A path that no host has.
+/// A path that can't exist on any host.
 const MISSING: &str = "/dev/null/missing";
 
 impl Attempt<'_> {

@@ -88,7 +88,7 @@ impl Runner for PackManagement {
     }
 }
 
-/// Returns `true` unless the run may change the policies that protect hosts.
+/// Returns `true` if the execution may not change the policies that protect hosts.
 async fn is_restricted(run: &Attempt<'_>) -> Result<bool, AttemptError> {
     let context = &run.execution.context;
     let has_roles = run.services.rbac.current_rights().await?.is_some();

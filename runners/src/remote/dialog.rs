@@ -32,7 +32,7 @@ pub struct DialogScript<'a> {
     pub sudo: bool,
     /// Sent only when sudo asks for it.
     pub sudo_password: Option<&'a str>,
-    /// A terminal can't carry binary data.
+    /// Set to run the script on a terminal. A script that transfers binary data can't use one.
     pub wants_terminal: bool,
 }
 
@@ -56,7 +56,7 @@ fn code(script: &str) -> String {
     lines.flat_map(|line| [line, "\n"]).collect()
 }
 
-/// The end of a script from which more was expected.
+/// The end of a script that stopped before it had sent everything that the node expected.
 #[derive(Debug, Clone)]
 pub struct EarlyEnd {
     /// The exit code. `None` if the script hasn't begun, was killed, or has lost its connection.
@@ -78,7 +78,7 @@ impl EarlyEnd {
 pub struct Dialog {
     reader: Reader,
     writer: ChannelWriteHalf<Msg>,
-    /// Taken at sudo's first prompt.
+    /// The password for sudo. It is taken out and sent at sudo's first prompt.
     password: Option<String>,
 }
 
@@ -144,7 +144,8 @@ impl Dialog {
     pub async fn send(&mut self, data: Bytes) -> Result<(), EarlyEnd> {
         let mut sending = pin!(self.writer.data_bytes(data));
         loop {
-            // A write never notices that the channel has closed while it waits for room.
+            // A write that is waiting for room never notices that the channel has closed, so the channel is read
+            // meanwhile.
             tokio::select! {
                 biased;
                 received = self.reader.receive() => self.reader.add_stdout(&received?),
@@ -159,7 +160,7 @@ impl Dialog {
     /// Ends the script's input, and gives it a moment to exit. Returns `true` if it has.
     pub async fn finish(mut self) -> bool {
         let ended = async {
-            // If the channel has closed, reading tells.
+            // An error is ignored here. If the channel has closed, the read below notices that.
             let _ = self.writer.eof().await;
             self.reader.until_closed().await;
         };
@@ -172,7 +173,7 @@ const STDERR: usize = 1;
 
 struct Reader {
     channel: ChannelReadHalf,
-    /// For [`STDOUT`] and [`STDERR`].
+    /// The parsers of the two streams, indexed by [`STDOUT`] and [`STDERR`].
     parsers: [StreamParser; 2],
     messages: VecDeque<String>,
     /// The stream that carries the script's stderr, once the script has begun. On a terminal, that is stdout.
@@ -195,7 +196,7 @@ impl Reader {
     }
 
     fn add_stdout(&mut self, data: &[u8]) {
-        // Nothing is awaited behind an unread message, so that output can't pile up there.
+        // No data is expected while a message is unread. Dropping such output keeps it from piling up.
         if self.messages.is_empty() {
             self.parsers[STDOUT].push(data);
             self.parse(STDOUT);

@@ -31,7 +31,7 @@ pub const OUTER_TIMEOUT: &str = "the timeout of its step or workflow";
 pub struct Operation<'a> {
     pub run: &'a Attempt<'a>,
     pub record: HostRecord,
-    /// Time for each host.
+    /// The time limit for each host.
     pub timeout: Duration,
     /// Cancelled when the execution is.
     pub canceled: CancellationToken,
@@ -67,8 +67,10 @@ impl<'a> Operation<'a> {
         })
     }
 
-    /// Returns `true` if the timeout of a step or a workflow has canceled the execution. A host then ends as it does at
-    /// [`Self::timeout`]. If both are equal, either may pass first.
+    /// Returns `true` if the timeout of a step or a workflow has canceled the execution.
+    ///
+    /// Each host then gets the same outcome as if [`Self::timeout`] had expired, because either limit may expire first
+    /// if they are equal.
     pub async fn is_timed_out_from_above(&self) -> bool {
         self.canceled.is_cancelled()
             && *self.is_canceled_by_timeout.get_or_init(|| is_canceled_by_timeout(self.run)).await
@@ -103,7 +105,8 @@ impl<'a> Operation<'a> {
         stored.map_err(|AttemptError(error)| CommandEnd::Failed(format!("The start can't be recorded: {error}")))
     }
 
-    /// Serves the hosts, and combines their outcomes. If this node stops, the work is dropped, and left to another node.
+    /// Runs `serve` for each host, and combines the outcomes. If this node stops, it drops the work, and another node
+    /// continues it.
     pub async fn on_hosts<F: Future<Output = HostOutcome>>(
         &self,
         max_parallel: usize,

@@ -82,7 +82,8 @@ impl HostOutcome {
         }
     }
 
-    /// Returns the outcome of a host that an adopted attempt has no record of.
+    /// Returns the outcome of a host that is missing from an adopted attempt's record, because the first node couldn't
+    /// use it.
     pub fn unknown_to_first_node(host: &str) -> Self {
         let error = format!("Not started. The node that began this execution couldn't use host {host}.");
         Self::without_output(CommandEnd::Failed(error))

@@ -207,7 +207,8 @@ impl HostRecord {
         self.change(run, set).await
     }
 
-    /// Fails if the attempt now belongs to another node. Nodes try to continue the attempt at least `until` then.
+    /// Stores a host's note, and makes nodes try to continue the attempt at least until the time `until`. Fails if the
+    /// attempt now belongs to another node.
     pub async fn set_note(
         &self,
         run: &Attempt<'_>,

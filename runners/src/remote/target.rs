@@ -83,7 +83,8 @@ pub fn parse_host(item: &str) -> Result<Target, InvalidHost> {
 }
 
 fn target(user: Option<&str>, host: &str, port: Option<u16>) -> Option<Target> {
-    // The checks of hosts don't recognize a longer text, although leading zeros could make it an address.
+    // A longer name is rejected, because the checks of hosts ignore it. With leading zeros, it could still be a valid
+    // address.
     let has_valid_length = (1..=model::execution::hosts::MAX_NAME_BYTES).contains(&host.len());
     let is_plain = has_valid_length && !host.starts_with('-') && !host.contains(char::is_whitespace);
     (is_plain && port != Some(0) && user != Some("")).then(|| Target {

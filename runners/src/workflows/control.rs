@@ -14,8 +14,9 @@ pub(super) fn skips_cleanup(execution: &Execution) -> bool {
     execution.cancel_mode == CancelMode::Forced || execution.status.is_completed()
 }
 
-/// Returns `true` for a nested list if a policy has canceled another part of its file. The file then runs `on_failure`, and
-/// so does each item that is stopped partway.
+/// Returns `true` if `list` is a nested list, and a policy has canceled another part of the enclosing workflow.
+///
+/// That workflow then runs `on_failure`, and so does each item that is stopped partway.
 pub(super) async fn is_halted_by_policy(services: &Services, list: &Execution) -> Result<bool> {
     let around =
         |list: &Execution| list.parent.filter(|_| list.registered_action() != list.action && !list.is_cleanup_task());

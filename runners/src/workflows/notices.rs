@@ -56,8 +56,9 @@ pub(super) async fn of_task(services: &Services, task: &Execution) -> Result<Vec
     Ok(notices)
 }
 
-/// Returns the cancellation of a canceled step's nested list, if a timeout or a policy has caused it. The list may hear of
-/// that step before it hears of the cause, and would then skip `on_failure`.
+/// Returns a message that cancels a canceled step's nested list, if a timeout or a policy has caused the cancellation.
+///
+/// Without it, the list might learn of the canceled step before it learns the cause, and would skip `on_failure`.
 async fn cancellation_of_list(services: &Services, step: &Execution) -> Result<Option<Message>> {
     let Some(parent) = step.parent else { return Ok(None) };
     let list = services.store.read::<Execution>(parent).await?;

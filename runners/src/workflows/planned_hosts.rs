@@ -10,7 +10,8 @@ use workflow::engine::view::planned_inputs::{Planned, planned};
 use super::{Workflows, workflow_of};
 
 impl Workflows {
-    /// Returns none if the workflow's state can't be read, which only costs further questions.
+    /// Returns the hosts of the work that a workflow has planned. If its state can't be read, returns no hosts. The
+    /// only consequence is that people may be asked more often.
     pub(super) async fn find_planned_hosts(&self, workflow: &Execution) -> Result<Vec<PlannedHosts>, DomainError> {
         let read = async {
             match self.state.head(workflow_of(workflow)).await? {

@@ -92,7 +92,7 @@ impl Workflows {
                     let (place, name) = ((task.to_string(), *route, item), TaskPath::spell(task, item));
                     before.refund();
                     if let Some(part) = parts.get(&place).filter(|part| !part.tasks.is_empty()) {
-                        // Only a restart resets a step that the request doesn't name.
+                        // If the plan resets a step that the request doesn't name, the list is being restarted.
                         let is_restart =
                             !part.reset.is_empty() && part.reset != rerun.within(&place, part.original).reset;
                         if is_restart {

@@ -15,7 +15,8 @@ use test_support::{eventually, object};
 use super::durable::Host;
 use super::{bed, here};
 
-/// Stands before the `dd` that receives. The first one to find the file `hold` waits until `held` is gone.
+/// A wrapper around the receiving `dd`. The first call that finds the file `hold` renames it to `held`, and waits until
+/// `held` is removed.
 const DD: &str = r#"#!/bin/sh
 case $1 in bs=*)
     if mv "$GATES/hold" "$GATES/held" 2>/dev/null; then while [ -e "$GATES/held" ]; do sleep 0.05; done; fi

@@ -35,7 +35,8 @@ pub struct Host {
     pub stall: Arc<Stall>,
 }
 
-/// Holds back the answer to the write that records a script or a note, as if its node were frozen before it says "go".
+/// Delays the response to the write that records a script or a note. This simulates a node that freezes just before it
+/// tells the host to go ahead.
 #[derive(Debug, Default)]
 pub struct Stall {
     pub is_armed: AtomicBool,

@@ -81,7 +81,8 @@ impl Collector {
         Ok(deleted)
     }
 
-    /// Returns how many executions were deleted, and how many are stuck. `parents` stay, and so do their tasks.
+    /// Returns the number of executions that were deleted, and the number that are stuck. The executions in `parents`
+    /// are kept, and so are their tasks.
     async fn executions_of(
         &self,
         finished: &Query,

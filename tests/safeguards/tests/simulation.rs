@@ -17,7 +17,8 @@ pub const STEP_TIME: Duration = Duration::from_millis(250);
 /// Simulated time in which recovery takes over the work that a crash has interrupted.
 pub const RECOVERY_TIME: Duration = Duration::from_secs(20);
 
-/// Nodes in one process share some locks, and the clock of one would advance while it waits for another.
+/// Lets only one simulated node run at a time. Nodes in one process share some locks, so a node's clock would advance
+/// while it waits for another node.
 pub static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
 #[derive(Default)]

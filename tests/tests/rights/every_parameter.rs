@@ -71,7 +71,8 @@ impl Walk {
             parameters["source_host"] = json!({"default": "box"});
             parameters["source"] = json!({"default": self.site.path("ops/actions/a.py")});
             parameters["destination"] = json!({"default": self.site.path("copy")});
-            // The host is this machine too, and its files are what a copy is for.
+            // The host is this machine too. A copy is meant to read and write any file there, so callers can't set its
+            // paths.
             parameters["source"]["immutable"] = json!(true);
             parameters["destination"]["immutable"] = json!(true);
         }

@@ -13,7 +13,7 @@ export default function RunWaits({ action, options }: { action: string; options:
     queryFn: ({ signal }) => request("POST /api/v1/executions/preview", { body: parseJson(body), signal }),
     retry: false,
     staleTime: 0,
-    // The key may contain secrets.
+    // The query key may contain secrets, so the query isn't kept in the cache.
     gcTime: 0,
   });
   return (

@@ -5366,9 +5366,9 @@ export interface components {
         ExecutionPreview: {
             /** @description The hosts that its parameters name. A workflow's tasks may reach others. */
             hosts: string[];
-            /** @description It would wait for an approval before it starts. */
+            /** @description `true` if the execution would wait for an approval before it starts. */
             needs_approval: boolean;
-            /** @description The policies on those hosts that would hold it up. */
+            /** @description The policies on the execution's hosts that would delay it. */
             protections: components["schemas"]["HostProtection"][];
             /** @description A sentence for each approval and closed window that it would have to pass. */
             waits: string[];
@@ -5695,7 +5695,7 @@ export interface components {
             kind: components["schemas"]["ProtectionKind"];
             /** @description The selector that covers the host. */
             through: string;
-            /** @description Its effect, for people. */
+            /** @description A description of the policy's effect, for display. */
             description: string;
         };
         /** @description A policy that holds up a run because of its hosts. */
@@ -5798,7 +5798,7 @@ export interface components {
             subject?: string | null;
             /** @description For an approval: the person who asked, or else the user whom the work runs as. */
             requested_by?: string | null;
-            /** @description For the approval of a policy on hosts: all hosts that it is about. */
+            /** @description For an approval that a policy on hosts has requested: the policy, and all hosts that the approval covers. */
             protection?: components["schemas"]["HostProtection"] | null;
         };
         /** @description An entry of a list: a row with `view=row`, otherwise only the inquiry. */
@@ -5833,7 +5833,7 @@ export interface components {
             subject?: string | null;
             /** @description For an approval: the person who asked, or else the user whom the work runs as. */
             requested_by?: string | null;
-            /** @description For the approval of a policy on hosts: all hosts that it is about. */
+            /** @description For an approval that a policy on hosts has requested: the policy, and all hosts that the approval covers. */
             protection?: components["schemas"]["HostProtection"] | null;
             /** @description The title of an approval, or the descriptions in the schema, as one line. */
             question: string;

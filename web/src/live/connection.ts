@@ -59,7 +59,10 @@ export function connect(onMessage: (message: Message) => void): () => void {
     changed.set(row.id, row);
     batch ??= setTimeout(flush, BATCH_INTERVAL);
   };
-  /** Opens the stream after a delay, unless the node would refuse it: each refusal is in the audit log. */
+  /**
+   * Opens the stream after a delay. It doesn't try if the node would refuse, because each refusal adds an entry to the
+   * audit log.
+   */
   const follow = async (delay: number): Promise<void> => {
     const isAllowed = await mayFollow();
     if (isOver) return;

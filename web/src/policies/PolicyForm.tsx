@@ -63,7 +63,7 @@ interface Props {
   stored?: StoredPolicy;
   /** The action for which a new policy is meant. */
   action?: string | undefined;
-  /** A new policy must protect a group or a host. */
+  /** Set if a new policy must target a group or a host, not an action. */
   isForHosts?: boolean;
   onSaved: (policy: Policy) => void;
   onCancel?: () => void;

@@ -89,9 +89,9 @@ pub enum UpdateOutcome {
 pub struct ExecutionPreview {
     /// The hosts that its parameters name. A workflow's tasks may reach others.
     pub hosts: Vec<String>,
-    /// It would wait for an approval before it starts.
+    /// `true` if the execution would wait for an approval before it starts.
     pub needs_approval: bool,
-    /// The policies on those hosts that would hold it up.
+    /// The policies on the execution's hosts that would delay it.
     pub protections: Vec<HostProtection>,
     /// A sentence for each approval and closed window that it would have to pass.
     pub waits: Vec<String>,

@@ -22,8 +22,8 @@ pub struct Coverage {
     pub accepted: BTreeSet<Id>,
     /// For an approval that asks about changes: their digests.
     pub renews: BTreeSet<Id>,
-    /// For an approval of a policy on hosts: what it asks about. For the outermost execution of a run: those that were
-    /// given.
+    /// On an approval of a policy on hosts, the hosts that it asks about. On the outermost execution of a run, the
+    /// hosts of all such approvals that were granted.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub protected: Vec<ProtectedHosts>,
 }

@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 pub fn canonical(address: &str) -> String {
     let address = address.strip_suffix('.').unwrap_or(address).to_lowercase();
     match (ip(&address), address.split_once('%')) {
-        // The zone matters only for such an address.
+        // The zone matters only for a link-local address.
         (Some(IpAddr::V6(ip)), Some((_, zone))) if ip.is_unicast_link_local() => format!("{ip}%{zone}"),
         (Some(ip), _) => ip.to_string(),
         (None, _) => address,

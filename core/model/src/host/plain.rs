@@ -42,7 +42,8 @@ impl PlainHost {
         self.matches(host, |own, registered| canonical(own) == canonical(registered))
     }
 
-    /// Like [`Self::is`], but only the case may differ. Release 0.5.0 chooses its locks in this way.
+    /// Like [`Self::is`], but compares the spelling literally, apart from case. Release 0.5.0 matches hosts in this way
+    /// when it takes locks.
     pub fn is_literally(&self, host: &Host) -> bool {
         self.matches(host, str::eq_ignore_ascii_case)
     }

@@ -8,7 +8,7 @@ use super::Host;
 use super::selector::Selector;
 use crate::{Id, NamePattern, Policy, texts};
 
-/// The hosts that an approval of a policy on hosts is about.
+/// The hosts for which a policy on hosts has requested one approval.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProtectedHosts {
     pub approval: Id,

@@ -21,8 +21,10 @@ pub struct HostSelection {
     pub groups: BTreeMap<String, Vec<String>>,
     /// Members of groups that are left out, each with the reason.
     pub skipped: BTreeMap<String, String>,
-    /// For a workflow: the protected hosts that its cleanup has left out, each with the reason. It can't succeed then.
-    /// Unlike those in `skipped`, they stay available to later steps and re-runs.
+    /// The protected hosts that a workflow's cleanup has skipped, each with the reason.
+    ///
+    /// A workflow that has any can't succeed. Unlike the hosts in `skipped`, they stay available to later steps and
+    /// re-runs.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub skipped_by_cleanup: BTreeMap<String, String>,
     /// For a workflow: the users whose rights its tasks need on nodes of release 0.5.0. Those nodes don't read marks.
@@ -37,7 +39,8 @@ pub struct HostList {
     pub users: BTreeSet<OwnedPrincipal>,
     /// Set if the action's author chose the hosts.
     pub is_fixed: bool,
-    /// Set if authors lend the hosts to a caller who has no right to them. `users` then count even in a team's execution.
+    /// Set if the caller has no right to the hosts, and reaches them through the rights of the action's authors. The
+    /// rights of `users` are then checked even in a team's execution.
     #[serde(default, skip_serializing_if = "crate::execution::is_default")]
     pub is_lent: bool,
 }

@@ -31,7 +31,7 @@ pub(super) fn find(reference: &str, runner_type: &str) -> Option<BundledAction> 
         "chatops.run" => (Workflow, Changes, &[(Value, &["user", "whisper", "text", "channel"])]),
         "core.announcement" => (BuiltIn, Communicates, &[(Value, &["message"])]),
         "core.approve" | "core.ask" | "core.signal" | "core.wait" => (BuiltIn, Communicates, &[]),
-        // Users had actions with these names before Squall did.
+        // Users may have older actions of their own with these two names, so the runner type must match too.
         "core.copy" if runner_type == COPY_RUNNER => (BuiltIn, Changes, &[]),
         "linux.reboot" if runner_type == REBOOT_RUNNER => (BuiltIn, Changes, &[]),
         "core.echo" | "core.error" => (Given, Computes, &[(Value, &["message"])]),

@@ -6,7 +6,7 @@
 use crate::Action;
 use crate::route::NOTIFY_ACTION;
 
-/// Waits are missing, because no runner ever claims them.
+/// The runner types whose attempts are repeatable. Waits aren't listed, because no runner ever claims a wait.
 const RUNNER_TYPES: [&str; 2] = ["approval", "inquirer"];
 /// Actions that nodes implement themselves, whatever their runner type is.
 const NATIVE_ACTIONS: [&str; 3] = [NOTIFY_ACTION, "chatops.format_execution_result", "linux.wait_for_ssh"];

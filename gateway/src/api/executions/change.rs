@@ -80,7 +80,7 @@ pub(crate) async fn start(
     prefer::respond(ctx, &execution, wait, secrets).await
 }
 
-/// Checks a request, and describes it to admission.
+/// Checks an API request, and converts it to the call that admission takes.
 pub(super) async fn describe(ctx: &RequestContext, body: NewExecution, draft: Option<String>) -> Result<Call> {
     ctx.audit.set_via(body.via);
     let user = ctx.user_of(body.user)?;

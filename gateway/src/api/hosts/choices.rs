@@ -58,7 +58,8 @@ async fn find_usable(ctx: &RequestContext, action: &str, directory: &HostDirecto
     Ok(directory.hosts.iter().map(is_usable).collect())
 }
 
-/// Returns the items that an action's defaults select. Its callers can choose among them without a right of their own.
+/// Returns the hosts that an action's defaults select. The action's callers may choose among these hosts without
+/// `host_use`.
 async fn default_hosts(ctx: &RequestContext, action: &str, directory: &HostDirectory) -> Result<HashSet<String>> {
     let Some(plan) = ctx.services().catalog.plan(action).await? else { return Ok(HashSet::new()) };
     let members = |group: &str| {

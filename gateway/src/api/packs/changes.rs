@@ -131,7 +131,7 @@ pub(super) async fn real_paths(directory: &Path, changes: &[FileChange]) -> Resu
     tokio::task::spawn_blocking(resolve).await.map_err(ApiError::internal)
 }
 
-/// Adds the paths by which the request names the files: a directory of metadata may be a link.
+/// Adds the paths as the request spells them. They differ from the real paths if a metadata directory is a link.
 pub(super) fn with_named(mut real_paths: BTreeSet<String>, changes: &[FileChange]) -> BTreeSet<String> {
     real_paths.extend(changes.iter().map(|change| change.path.clone()));
     real_paths

@@ -40,7 +40,7 @@ pub(super) async fn check_registration(ctx: &RequestContext, request: &RegisterR
         return Ok(());
     }
     for pack in content::registration::register::pack_names(ctx.services(), request.packs.as_deref()).await? {
-        // The registration reports a pack that doesn't exist.
+        // A pack that doesn't exist is skipped here, because the registration reports it.
         if let Some(directory) = activation::directory(ctx.services(), &pack).await? {
             check_replacement(ctx, &pack, &directory).await?;
         }

@@ -23,7 +23,8 @@ pub(super) fn require_right(ctx: &RequestContext, policy: &Policy) -> Result<()>
     Ok(())
 }
 
-/// Lets a run of an action that installs or removes packs change such policies, if its caller may.
+/// Records in the context of a `packs.*` action that its caller may change policies on hosts. The action may then
+/// install or remove packs that have such policies.
 pub(crate) fn pass_on_right(ctx: &RequestContext, action: &str, context: &mut ExecutionContext) {
     if action.starts_with("packs.") && ctx.services().rbac.is_on() && can_change(ctx) {
         context.server.by_administrator.set(true);

@@ -30,8 +30,8 @@ struct Sources {
     secret: Vec<String>,
 }
 
-/// Returns a sentence for the files that users can download, and one for the secret files. Other actions than workflows
-/// get none.
+/// Returns a warning about the files that users can download, and another about the secret files. Returns no warnings
+/// for an action that isn't a workflow.
 pub fn download_warnings<'a>(services: &'a Services, action: &'a Action) -> BoxFuture<'a, Result<Vec<String>>> {
     Box::pin(async move {
         if WorkflowLanguage::from_runner_type(&action.runner_type).is_none() {

@@ -99,7 +99,7 @@ impl Surroundings {
             if actions.is_empty() {
                 let hint = suggest::propose(suggest::typo_of(&entry, self.actions.iter()));
                 warnings.push(format!("The policy {name} exempts \"{entry}\", but there is no such action.{hint}"));
-                // Whoever creates it gets the exemption.
+                // Whoever creates the missing action gets the exemption, so its possible authors count as editors.
                 actions.push(&entry);
             }
             for action in actions {
@@ -111,7 +111,8 @@ impl Surroundings {
                 "Whoever can edit the schedule {rule} can get around the policy {name}, by letting it run another action: {}.",
                 self.rule_editors(&rule)
             ));
-            // The whole run of a tick is exempt.
+            // Everything that the schedule starts is exempt, so the editors of its action can get around the policy
+            // too.
             if let Some(Some(action)) = self.rules.get(&rule) {
                 by_editors.entry(self.action_editors(action)).or_default().insert(action.clone());
             }
@@ -164,7 +165,8 @@ impl Surroundings {
         self.editors("rule", rule, Permission::RuleModify, create)
     }
 
-    /// Names those who can change a resource, or replace the files of its pack. `create` is set if it doesn't exist yet.
+    /// Names the people who can change a resource, or replace the files of its pack. If the resource doesn't exist yet,
+    /// `create` is the permission to create it.
     fn editors(&self, kind: &str, reference: &str, modify: Permission, create: Option<Permission>) -> String {
         let Some(Access { teams, roles, assignments }) = &self.access else {
             return "all users, because RBAC is off".to_owned();

@@ -67,7 +67,7 @@ pub fn names_hosts(reference: &str) -> bool {
     ["group:", "host:"].iter().any(|kind| reference.starts_with(kind))
 }
 
-/// Reports a policy on hosts that protects none, whichever are registered.
+/// Reports a policy on hosts that can never protect a host, because its type or its target is wrong.
 fn check_host_target(policy: &Metadata, target: &str, known: &Known, findings: &mut Findings) {
     let problem = if ![Policy::APPROVAL, Policy::WINDOW].contains(&policy.text("/policy_type")) {
         "Only action.approval and action.window apply to hosts."
@@ -80,7 +80,8 @@ fn check_host_target(policy: &Metadata, target: &str, known: &Known, findings: &
     findings.warning(Code::IgnoredValue, policy.place.at("resource_ref"), message);
 }
 
-/// Reports exempt actions that the packs at hand lack. A node reports all unknown ones when it saves the policy.
+/// Reports exempt actions that are missing from the packs being validated. Actions of other packs are checked later,
+/// when a node saves the policy.
 fn check_exempt_actions(policy: &Metadata, known: &Known, findings: &mut Findings) {
     for entry in model::texts(policy.content["parameters"].get(Policy::EXEMPT)) {
         if !known.is_installation

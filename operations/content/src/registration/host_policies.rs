@@ -86,7 +86,7 @@ pub async fn require_unedited(
     refuse(stored.iter().find(|old| !old.files.is_disjoint(changed)).map(|old| &old.policy))?;
     let before = defined(services, before).await?;
     let after = defined(services, after).await?;
-    // A link can change a definition although its own path isn't among the changed ones.
+    // Through a link, an edit can change a definition whose own path isn't in `changed`.
     let is_edited = |policy: &&Policy| {
         let is_among =
             |all: &[Policy]| all.iter().any(|it| it.metadata_file == policy.metadata_file && is_same(it, policy));

@@ -11,7 +11,7 @@ use crate::read::PackFiles;
 const REFERENCE: &str = "linux.reboot";
 const FILE: &str = "actions/reboot.yaml";
 
-/// Leaves out the bundled action's file while another action has its ref.
+/// Keeps a user's own `linux.reboot`, by leaving the bundled action's file out of the registration.
 pub(super) async fn keep(services: &Services, pack: &mut PackFiles) -> Result<()> {
     let is_shipped = services.settings.shipped_packs.as_ref().is_some_and(|shipped| pack.dir.path.starts_with(shipped));
     if !is_shipped || pack.dir.name != "linux" {

@@ -65,7 +65,8 @@ pub async fn plan_all(runs: &[PackRegistration<'_>], options: &RegisterOptions) 
         plan.renamed_routes = renamed_routes::find(&plan.dropped, &plan.added);
         plan.warn_of_lost_state(run).await?;
     }
-    // Only a manifest brings its own teams. Its plan has these warnings for the hosts and roles after its run.
+    // Only a manifest passes its own teams. It is skipped here, because its own plan has these warnings, based on the
+    // hosts and roles as they will be after the apply.
     if options.teams.is_none() {
         Box::pin(warn_of_host_policies(runs, &mut plans)).await?;
     }

@@ -228,8 +228,10 @@ pub enum Requester {
 }
 
 impl Requester {
-    /// Returns `true` for a request with the token of `squall env`, which has all rights although its user has no such
-    /// roles. The name alone proves nothing, because a person may have it too.
+    /// Returns `true` for a request with the token of `squall env`.
+    ///
+    /// That token has administrator rights, although its user has no role that grants them. The user name alone proves
+    /// nothing, because a person may have the same name.
     pub(crate) async fn is_from_node_host(&self, services: &Services, user: Option<&str>) -> Result<bool> {
         let name = super::action_token::OPERATOR;
         Ok(matches!(self, Self::Administrator)

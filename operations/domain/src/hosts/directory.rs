@@ -13,7 +13,8 @@ pub struct HostDirectory {
     pub hosts: Vec<Host>,
     /// The members of each group, as positions in `hosts`.
     pub groups: BTreeMap<String, Vec<usize>>,
-    /// The hosts that the store can't find by the canonical form of their address, by that form.
+    /// The hosts whose address has an unusual spelling, keyed by its canonical form. A query of the store for that form
+    /// wouldn't find them.
     pub unusual: BTreeMap<String, Vec<String>>,
 }
 

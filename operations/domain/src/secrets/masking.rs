@@ -26,14 +26,18 @@ pub const MAX_SECRET_BYTES: usize = 64 << 10;
 /// Maximum number of texts that are masked in an execution. Further ones are hidden only where a schema marks them.
 const MAX_SECRETS: usize = 1000;
 
-/// Maximum total size of an execution's texts up to which the output of secret scripts is added. Each task gets a copy.
+/// Maximum total size of an execution's secret texts. The output of a secret script is added only below this limit,
+/// because each task gets a copy of the texts.
 const MAX_OUTPUT_BYTES: usize = 1 << 20;
-/// Percentages of [`MAX_SECRETS`] and [`MAX_OUTPUT_BYTES`] up to which whole outputs, and their parts, are added. The rest
-/// is left for tokens and parameters.
+/// Percentages of [`MAX_SECRETS`] and [`MAX_OUTPUT_BYTES`] that secret output may fill.
+///
+/// Whole outputs are added up to the first percentage, and their lines and values up to the second. The rest is left
+/// for tokens and parameters.
 const OUTPUT_SHARE: usize = 90;
 const PARTS_SHARE: usize = 50;
 
-/// A text that no program prints. It is one of the texts so that it reaches tasks, parents and re-runs together with them.
+/// Marker that results must be encrypted. It is stored as one of the secret texts, so that it reaches tasks, parents
+/// and re-runs along with them. No program prints this text.
 const ENCRYPTS_RESULTS: &str = "squall-encrypts-results-5d1c7e0b9a42";
 
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,7 +95,8 @@ impl SecretTexts {
         true
     }
 
-    /// Adds texts that [`Self::add_output`] has added elsewhere. Returns `false` if there isn't room for all of them.
+    /// Adds texts that [`Self::add_output`] has collected in another set. Returns `false` if there isn't room for all
+    /// of them.
     pub(crate) fn add_found_output(&mut self, found: &Self) -> bool {
         self.set_encrypts_results();
         self.add_within(found, OUTPUT_SHARE)

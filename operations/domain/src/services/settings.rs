@@ -70,7 +70,8 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Returns an execution's team if that may not use the node's SSH keys. The nodes of a pool may have other settings.
+    /// Returns the execution's team if that team may not use the node's SSH keys. Returns `None` for an execution in a
+    /// pool, because the pool's nodes may have other settings.
     pub(crate) fn team_without_node_keys<'a>(&self, execution: &'a model::Execution) -> Option<&'a str> {
         let team = execution.context.server.acting_team.as_deref().filter(|_| execution.pool.is_default())?;
         self.ssh_teams.as_ref()?.iter().all(|listed| listed != team).then_some(team)

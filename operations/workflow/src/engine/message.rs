@@ -58,7 +58,7 @@ pub enum MessageBody {
         /// Set for a cancellation that a timeout of a workflow above has caused.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_timeout: bool,
-        /// Set for the cancellation of a nested list whose file a policy has halted.
+        /// Set if a nested list is canceled because a policy has canceled another part of the enclosing workflow.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_by_policy: bool,
     },

@@ -53,11 +53,13 @@ pub struct Cleanup {
     pub sections: Vec<SectionRun>,
     /// Set once the workflow's execution is being canceled.
     pub is_canceled: bool,
-    /// Set once a policy has canceled a main task, or has halted a nested list's file. No person knows of that, so it counts as
-    /// a failure.
+    /// Set once a policy has canceled a main task.
+    ///
+    /// For a nested list, also set if a policy has canceled another part of the enclosing workflow. This counts as a
+    /// failure, because no person chose to cancel.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_canceled_by_policy: bool,
-    /// Set for a nested list once a timeout around it has canceled its main steps.
+    /// Set for a nested list once the timeout of its parent step or of the workflow has canceled its main steps.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_canceled_by_timeout: bool,
     /// Hosts that haven't confirmed the end of a task's command.

@@ -159,7 +159,7 @@ impl Call {
             self.add(parameter_name(&variable), schema, text.into());
         }
         for (variable, file) in take("files") {
-            // The parameter only shows the path. The runner reads the one in the options.
+            // This parameter is only for display. The runner takes the path from `options.pack_files`.
             if let Some(path) = self.options.pack_files.get(&variable).cloned() {
                 self.add(parameter_name(&variable), json!({"type": "string", "env": variable}), path.into());
                 continue;
@@ -196,7 +196,8 @@ impl Call {
     }
 }
 
-/// Returns the paths in the pack among a script's fields as they are written, by their variables. Only a constant is one.
+/// Returns the pack's files that a script names in `files`, as paths keyed by variable. Only a constant names a file of
+/// the pack, so templates are left out.
 pub fn pack_files(fields: &Object) -> BTreeMap<String, String> {
     let files = fields.get("files").and_then(Value::as_object).into_iter().flatten();
     let texts = files.filter_map(|(variable, value)| Some((variable.clone(), value.as_str()?.to_owned())));

@@ -37,8 +37,8 @@ impl Steps {
         scripts
     }
 
-    /// Returns the variables in a script's `env` that derive from secret output. They are secret in whatever way their
-    /// templates change it.
+    /// Returns the variables in a script's `env` that derive from secret output. They stay secret even if their
+    /// templates transform that output.
     pub(super) fn secret_variables(&self, fields: &Object) -> BTreeSet<String> {
         let is_secret = |path: &Vec<String>| {
             self.secret_scripts.keys().any(|name| may_read(path, name, "stdout") || may_read(path, name, "stderr"))

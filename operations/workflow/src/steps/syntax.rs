@@ -50,7 +50,7 @@ pub struct Step {
     pub retry: Option<Value>,
     pub timeout: Option<Duration>,
     pub allows_failure: bool,
-    /// The sections beside its nested list, in order.
+    /// The `on_failure` and `finally` of this step's nested list, in that order.
     pub cleanup: Vec<(CleanupSection, Vec<Self>)>,
 }
 

@@ -221,7 +221,8 @@ impl Translator<'_> {
                     if self.file.parameters.contains(name) {
                         input["parameters"][name] = format!("{{{{ {name} }}}}").into();
                     } else if name == "outcome" && section.is_none() {
-                        // The list's cleanup gets the list's own outcome.
+                        // Only the main steps inherit the outer `outcome()`. In the list's cleanup, it describes the
+                        // list itself.
                         input[name] = "{{ outcome() }}".into();
                     }
                 }

@@ -102,7 +102,8 @@ pub(crate) async fn check(database: &Database, prefix: &str) -> Result<Topology,
 /// Creates missing collections and indexes. Several nodes may do so at the same time.
 pub(crate) async fn prepare(inner: &Inner, collections: &[&'static Collection]) -> Result<(), OpenError> {
     ensure_collection(&inner.database, &inner.full(FENCES)).await?;
-    // Each step waits for a majority, even if it changes nothing. One after the other, they take long on a busy server.
+    // Each operation waits for a majority, even if it changes nothing. They run concurrently, because they would take
+    // long in sequence on a busy server.
     let declared = stream::iter(collections.iter().copied().map(Ok));
     declared.try_for_each_concurrent(CONCURRENT_COLLECTIONS, |one| prepare_collection(inner, one)).await?;
     prepare_blobs(inner, CHUNKS, doc! {"upload": 1, "seq": 1}, "upload").await?;

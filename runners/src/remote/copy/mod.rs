@@ -19,7 +19,8 @@ use paths::CopyPaths;
 use source::Source;
 use transfer::Transfer;
 
-/// Each stream has about 10 MB of buffers. OpenSSH drops logins beyond ten at a time.
+/// Maximum number of concurrent streams. Each has about 10 MB of buffers, and OpenSSH drops logins beyond ten at a
+/// time.
 const MAX_STREAMS: usize = 5;
 
 pub struct FileCopy;
@@ -29,7 +30,8 @@ impl Runner for FileCopy {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let paths = &CopyPaths::from_parameters(&run.parameters.runner)?;
         let operation = &Operation::new(run).await?;
-        // The next node would start from the first byte, so a drain waits for the copy.
+        // Another node would have to start from the first byte, so a drain waits for the copy instead of handing it
+        // over.
         operation.run.stop.handover().set_possible(false);
         let source = &Source::new(operation, paths).await?;
         let checksum = &Mutex::new(operation.record.any_note());
@@ -39,7 +41,7 @@ impl Runner for FileCopy {
         Ok(operation.on_hosts(MAX_STREAMS, serve).await)
     }
 
-    /// A host changes its destination only at a node's word.
+    /// Confirms all hosts at once. A host changes its destination only when a node tells it to commit.
     async fn confirm_end(&self, _run: &mut Attempt<'_>, hosts: &mut BTreeSet<String>) -> Result<(), AttemptError> {
         hosts.clear();
         Ok(())

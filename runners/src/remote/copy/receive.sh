@@ -7,7 +7,8 @@ check_destination() {
     [ ! -e "$1" ] || [ -f "$1" ] || fail "It exists, and isn't a regular file."
 }
 
-# The node sends nothing else until it has the checksum, so a buffer can't swallow its next word.
+# The node sends nothing after the content until it has the checksum. A buffered read therefore can't swallow its next
+# message.
 receive() {
     if [ "$s_size" = 0 ]; then
         true
@@ -33,9 +34,10 @@ remove_stale() {
 umask 077
 cd -P "$s_directory" 2>/dev/null || fail "Its directory doesn't exist, or the login may not enter it."
 check_destination "./$s_name"
-# A lost node's transfer may still be open. Without its file, it can't commit.
+# A lost node's transfer may still be open. Removing its temporary file keeps it from committing.
 rm -rf "./$s_prefix".*
-# A shared file system may not share its locks, so each machine judges only its own.
+# Locks may not work across the machines that share a file system. Each machine therefore names its locks, and removes
+# only its own stale directories.
 s_lock=lock.$({ uname -n; cat /etc/machine-id; } 2>/dev/null | cksum 2>/dev/null)
 if [ "$s_lock" = lock. ]; then s_lock=; else remove_stale 2>/dev/null; fi
 s_temporary=${PWD%/}/$s_prefix.$s_mark
@@ -45,7 +47,7 @@ trap 'trap "" HUP INT TERM PIPE; exec 9>&-; rm -rf "$s_temporary"' EXIT
 mkdir "$s_temporary" || exit
 # The owner of the parent could replace the directory with a link.
 cd -P "$s_temporary" && [ "$PWD" = "$s_temporary" ] || exit 1
-# The lock gets its name only once it is held. A directory without one is never taken for stale.
+# The lock file is renamed only once it is locked. A directory without a lock file never counts as stale.
 exec 9>new
 { flock -n 9 && mv new "$s_lock"; } 2>/dev/null
 say ready

@@ -11,7 +11,7 @@ describe() {
 s_before=$(describe) || exit
 exec 3<"$s_path" 4>&1
 say file "$s_before"
-# The checksum has a reader of its own, so it also reveals a change that leaves the file's time alone.
+# The checksum reads the file separately, so it also detects a change that doesn't update the modification time.
 # shellcheck disable=SC2094
 s_sum=$(cat <&3 >&4 & digest <"$s_path" && wait $!) || exit
 [ "$(describe 2>/dev/null)" = "$s_before" ] || fail "It changed while it was being read."

@@ -13,7 +13,8 @@ use crate::runner::AttemptError;
 use crate::shell::execute::text;
 
 const SCRIPT: &str = concat!(include_str!("digest.sh"), include_str!("send.sh"));
-/// The copy has another owner, so setuid and setgid would lend that owner's rights to the source's author.
+/// The mode bits that a copy keeps. The copy has a different owner, so setuid and setgid would give that owner's rights
+/// to whoever wrote the source.
 const PERMISSION_BITS: u32 = 0o777;
 
 pub struct Source<'a> {
@@ -21,7 +22,7 @@ pub struct Source<'a> {
     path: &'a str,
     host: String,
     route: Route,
-    /// The outcome of the first login. If that fails, no other is tried, because OpenSSH would ban the node.
+    /// The outcome of the first login. If it fails, no further login is tried, because OpenSSH would ban the node.
     first_login: OnceCell<Result<(), CommandEnd>>,
     idle: Mutex<Vec<Connection>>,
 }

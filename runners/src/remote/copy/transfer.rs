@@ -60,7 +60,7 @@ impl Transfer<'_> {
             copied => copied,
         };
         if let Some(Receiver { dialog, _connection }) = receiver {
-            // The host removes its temporary files.
+            // Ending the script makes the host remove its temporary files.
             dialog.finish().await;
         }
         match copied {
@@ -128,7 +128,7 @@ impl Transfer<'_> {
         let Self { operation, host, .. } = *self;
         let connected = Box::pin(operation.run.host.ssh.connect(route, Reuse::Never)).await;
         let connection = connected.map_err(|error| CommandEnd::Unreachable(unreachable(host, &error.to_string())))?;
-        // Hosts may share a directory.
+        // The name includes the host, because several hosts may share the destination directory.
         let prefix = format!(".st2-{}-{}", operation.run.execution.id, Id::of_content(host.as_bytes()));
         let script = DialogScript {
             text: SCRIPT,

@@ -15,7 +15,8 @@ use crate::remote::ssh::{ConnectError, Route};
 const BOOT_ID_FILE: &str = "/proc/sys/kernel/random/boot_id";
 const MIN_BACKOFF: Duration = Duration::from_millis(250);
 const MAX_BACKOFF: Duration = Duration::from_secs(2);
-/// Time for most logins. TCP resends an unanswered request ever more rarely, and would notice the host's return late.
+/// Timeout of most logins. It is short because TCP retries an unanswered connection at growing intervals, so a long
+/// attempt would notice the host's return late.
 const SHORT_LOGIN: Duration = Duration::from_secs(10);
 /// One in this many logins gets all of `ssh.connect_timeout`, for hosts that are slow to log in to.
 const LONG_LOGIN_INTERVAL: u32 = 4;
@@ -25,7 +26,7 @@ const REMINDER_INTERVAL: Duration = Duration::from_secs(30);
 #[derive(Clone, Copy)]
 enum PassedLimit {
     Own,
-    /// That of a step or a workflow.
+    /// The time limit of the step or the workflow.
     Outer,
 }
 
@@ -36,7 +37,8 @@ pub struct HostReboot<'a> {
     began: Instant,
     /// Set once the host has accepted the request.
     is_requested: bool,
-    /// The reason why the request has failed. A shutdown may cause that too, so only the next login decides.
+    /// The reason why the reboot request has failed. The shutdown itself can cause such a failure, so the next login
+    /// decides whether it was a refusal.
     refusal: Option<String>,
     /// The last line of the output, and its time.
     said: Option<(&'static str, Instant)>,
@@ -50,7 +52,7 @@ impl<'a> HostReboot<'a> {
 
     pub async fn run(mut self) -> HostOutcome {
         let (old, answer) = match self.operation.record.note(self.host) {
-            // The host may be back already, so even a canceled execution asks it once.
+            // The host may be back already, so even a canceled execution checks it once.
             Some(old) => {
                 let answer = self.visit(&old, 0).await;
                 (old, answer)
@@ -115,7 +117,7 @@ impl<'a> HostReboot<'a> {
             });
             answer = match canceled.run_until_cancelled(&mut next).await {
                 Some(answer) => answer,
-                // As at the host's own limit, this login is the last, and decides.
+                // As with the host's own timeout, the current login is the last one, and decides the outcome.
                 None if self.operation.is_timed_out_from_above().await => {
                     outer_limit = Some(PassedLimit::Outer);
                     next.await

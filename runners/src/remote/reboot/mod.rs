@@ -29,14 +29,14 @@ impl Runner for Reboot {
         Ok(operation.on_hosts(usize::MAX, serve).await)
     }
 
-    /// A reboot has ended once the host has a new boot id, or shows that it wasn't requested.
+    /// Confirms the hosts on which no reboot is pending, because they have a new boot id or never got the request.
     async fn confirm_end(&self, run: &mut Attempt<'_>, unconfirmed: &mut BTreeSet<String>) -> Result<(), AttemptError> {
         let run = &*run;
         let recorded = &Entry::of(run.execution);
         let mut hosts = super::destinations(run, &run.parameters.runner, "private_key").await?;
         hosts.retain(|host| unconfirmed.contains(&host.key));
         let ask = |host: Destination| async move {
-            // A changed route may lead to another machine.
+            // If the route has changed, it may lead to another machine, whose boot id would prove nothing.
             let fingerprint = host.fingerprint(run.execution.id)?;
             let route = host.route.as_ref().ok().filter(|_| recorded.contains(&Entry::Route(fingerprint)))?;
             let old = recorded.iter().find_map(|entry| entry.note_of(&host.key))?;

@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2154
-# Reports the boot id. If `s_requests` is true, it first requests the reboot, unless the boot `s_old` has ended.
+# Reports the boot id. If `s_requests` is true and the boot id is still `s_old`, it first requests the reboot.
 
 read -r s_boot </proc/sys/kernel/random/boot_id || fail "The host has no boot id. Only Linux hosts can be rebooted."
 
-# It exists once this execution has requested the reboot. A second request could fail while the host shuts down.
+# This marker exists once this execution has requested the reboot. It prevents a second request, which could fail while
+# the host shuts down.
 s_marker=/tmp/.st2-$s_execution-$s_old.reboot
 
 is_requested() {

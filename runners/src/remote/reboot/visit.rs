@@ -16,7 +16,7 @@ const MAX_REFUSAL_CODE: u32 = 128;
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum HostState {
-    /// With its boot id. If that is the old one, no reboot is requested.
+    /// The host is up, with this boot id. If that is still the old one, no reboot has been requested.
     Up(String),
     /// It still has the old boot id, and has accepted the request.
     Requested,
@@ -48,7 +48,7 @@ impl Visitor<'_> {
         self.ask(&self.connect().await?, old, requests).await
     }
 
-    /// Returns the host's state. If `requests` is set, the host first gets the request to end the boot `old`.
+    /// Returns the host's state. If `requests` is set and the host's boot id is still `old`, first requests the reboot.
     pub async fn ask(self, connection: &Connection, old: &str, requests: bool) -> Result<HostState, VisitError> {
         let asked = async {
             match self.exchange(connection, old, requests, false).await {

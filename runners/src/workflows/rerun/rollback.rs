@@ -38,7 +38,8 @@ pub(in crate::workflows) struct Rollback {
 pub(in crate::workflows) struct Cleanups {
     /// The nested lists that have a cleanup.
     pub lists: BTreeSet<String>,
-    /// The cleanup tasks that follow the work which the re-run repeats. Their earlier successes don't cover that work.
+    /// The cleanup tasks that must run from their beginning, because their earlier successes don't cover the work that
+    /// the re-run repeats.
     pub starting_anew: BTreeSet<String>,
 }
 

@@ -40,7 +40,7 @@ pub async fn run(bench: &Bench) -> Result<()> {
     };
     let pipeline = format!("{} \"cat '{source}'\" | {} \"cat >'{copy}'\"", ssh(&from), ssh(&to));
 
-    // Resets the peak, which the node's start has set.
+    // Resets the node's peak memory use, so that its startup doesn't count.
     std::fs::write(format!("/proc/{}/clear_refs", server.pid()), "5")?;
     let before = server.resident_mb();
     let mut times = Vec::new();

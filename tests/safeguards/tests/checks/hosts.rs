@@ -13,7 +13,7 @@ fn address_of<'a>(work: &'a Work, host: &str) -> Option<&'a str> {
     work.input.as_ref()?.hosts.get(host).map(String::as_str)
 }
 
-/// Returns the actions on the group of `own0` in the runs that a main task's re-run continues, oldest first.
+/// For a main task of a re-run, returns the actions that the earlier runs ran on the group of `own0`, oldest first.
 fn continued_actions<'a>(world: &'a World, work: &'a Work) -> impl Iterator<Item = &'a Work> {
     let root = world.root(work);
     let is_on_group = |it: &Work| it.action == WORK && it.host() == "web0";
@@ -35,8 +35,8 @@ fn repeats_failure(world: &World, work: &Work) -> bool {
     is_named && latest.is_some_and(|it| it.status == Status::Failed && address_of(it, "own0").is_some())
 }
 
-/// Returns `true` if `own0` may have been in maintenance, and the task's re-run can't leave it out, because work on it
-/// is unfinished or a restart has to redo it.
+/// Returns `true` if `own0` may have been in maintenance, although the task's re-run needs that host. The re-run needs
+/// it if work on it is unfinished, or if a restart has to redo that work.
 pub fn may_need_maintained_host(world: &World, work: &Work) -> bool {
     let mut runs = std::iter::successors(Some(world.root(work)), |run| world.find(run.continues()?));
     let is_restart = runs.any(|run| {

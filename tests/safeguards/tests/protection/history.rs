@@ -34,7 +34,7 @@ pub enum Event {
 #[derive(Debug, Clone)]
 pub struct Run {
     pub number: RunNumber,
-    /// The run that it continues from a step.
+    /// The earlier run that this partial re-run continues.
     pub continues: Option<RunNumber>,
 }
 

@@ -106,7 +106,7 @@ fn written_scenarios() {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-/// Each change to a real history makes it one that a faulty node would have written.
+/// Alters a real history in ways that a faulty node could have caused, and expects the oracle to reject each result.
 #[test]
 fn oracle_rejects_falsified_histories() {
     let Report { history, violation, .. } = replay(&folder().join("cleanup.yaml"));

@@ -14,10 +14,10 @@ type Moment = usize;
 #[derive(Default)]
 pub struct Oracle {
     now: Moment,
-    /// Those that are enabled.
+    /// The enabled policies.
     policies: BTreeMap<PolicyName, Protection>,
     changed_at: BTreeMap<PolicyName, Moment>,
-    /// The hosts that aren't in `prod` although they began there, or the other way round.
+    /// The hosts that have joined or left `prod` since the scenario began.
     moved: BTreeSet<String>,
     moved_at: BTreeMap<String, Moment>,
     lost_at: Moment,
@@ -33,7 +33,7 @@ struct RunState {
     consents: BTreeMap<(PolicyName, String), Moment>,
     /// The hosts in its parameters that were protected when it was requested.
     named: BTreeSet<(PolicyName, String)>,
-    /// Each with the policies that exempted it.
+    /// The run's logins, each with the policies that exempted it.
     logins: Vec<(Login, BTreeSet<PolicyName>)>,
 }
 
@@ -152,7 +152,7 @@ impl Oracle {
         Ok(())
     }
 
-    /// Returns `true` if the run, or one that it continues, has logged in to the host other than by an exemption.
+    /// Returns `true` if the run, or one that it continues, has made a login to the host that wasn't exempt.
     fn has_used(&self, run: RunNumber, host: &str, protection: &Protection) -> bool {
         let runs = std::iter::successors(self.runs.get(&run), |state| self.runs.get(&state.continues?));
         runs.flat_map(|state| &state.logins).any(|(earlier, exempted_by)| {

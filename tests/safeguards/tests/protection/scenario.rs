@@ -29,10 +29,10 @@ pub const OFFERED: &str = "db.offered";
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Scenario {
-    /// By ref.
+    /// The workflows, keyed by ref.
     pub workflows: BTreeMap<String, Workflow>,
     pub steps: Vec<Step>,
-    /// Only written scenarios have this.
+    /// Set only in scenarios from files, not in generated ones.
     pub expected: Option<Expected>,
 }
 
@@ -96,7 +96,8 @@ pub struct Protection {
     pub disabled: bool,
 }
 
-/// `pick` selects among the executions to which the step applies, from the latest backwards and around again.
+/// One step of a scenario. A field `pick` is an index into the executions to which the step applies. It counts
+/// backwards from the latest one, and wraps around.
 #[serde_with::apply(usize => #[serde(default)], bool => #[serde(default)], String => #[serde(default)])]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
@@ -138,9 +139,9 @@ pub enum Step {
     /// The host joins `prod`, or leaves it.
     Regroup(String),
     Wait(u64),
-    /// Kills the node at rest, and starts it again.
+    /// Kills the node while it is idle, and starts it again.
     Restart,
-    /// Does so in the middle of the next step's consequences.
+    /// Kills the node while it is processing the next step, and starts it again.
     Crash {
         after_writes: usize,
     },
@@ -153,7 +154,7 @@ impl Task {
 }
 
 impl Workflow {
-    /// Returns each list with its key, and with the start of its steps' names.
+    /// Returns each list of steps, with its key in the file and the prefix of its steps' names.
     pub fn lists(&self) -> [(&'static str, &'static str, &[Task]); 3] {
         [("steps", "main", &self.steps), ("on_failure", "undo", &self.on_failure), ("finally", "last", &self.finally)]
     }

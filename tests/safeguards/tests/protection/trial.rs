@@ -35,7 +35,7 @@ pub struct Trial<'a> {
     pub disturbed: BTreeSet<RunNumber>,
     /// Number of writes after which the node crashes when it next works.
     pub crash_after: Option<u32>,
-    /// The executions that have logged in, and the questions that the history has.
+    /// The executions whose login or question is already in the history.
     recorded: HashSet<Id>,
     /// The request whose run isn't in the journal yet, with its action and its list of hosts.
     pub request: Option<(Id, String, String)>,
@@ -280,7 +280,7 @@ impl Trial<'_> {
         let root = levels.last().context("an action ran without an execution")?;
         let mut exemptible = Vec::from_iter(levels.iter().map(|level| level.action.clone()));
         if [DRAFT, EDITED].contains(&input.target.as_str()) {
-            // The saved workflow didn't ask for this login.
+            // A draft or an edit has caused this login, so the saved workflow's exemption doesn't apply.
             exemptible.pop();
         }
         let tasks = || levels.iter().filter_map(|level| self.task_of(level));

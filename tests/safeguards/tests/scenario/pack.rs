@@ -77,7 +77,8 @@ pub struct Workflow {
     pub timeout: Option<u64>,
     /// Its `cleanup_timeout` is [`CLEANUP_SECONDS`] instead of an hour.
     pub short_cleanup: bool,
-    /// As a list of steps, it begins with [`SECRET_STEP`], whose output its actions get.
+    /// If set, a workflow that is written as steps begins with [`SECRET_STEP`], and passes that step's output to its
+    /// actions.
     pub secret_script: bool,
     /// By name.
     pub tasks: BTreeMap<String, Task>,

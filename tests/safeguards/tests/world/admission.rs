@@ -86,8 +86,8 @@ impl World<'_> {
         self.parent(work).map_or(Some(work.requester), |workflow| workflow.author)
     }
 
-    /// Returns `true` if the colleague's input names a run's registered hosts. That user has no right to them, unless a
-    /// team or the choices of the parameter lend it.
+    /// Returns `true` if a run's registered hosts come from the input of the colleague, who has no right to them.
+    /// Returns `false` if a team or the parameter's choices let the colleague use them.
     pub fn lacks_right_to_hosts(&self, work: &Work) -> bool {
         let first = self.find(self.first_run(self.root(work))).unwrap_or(work);
         let scenario = self.scenario;

@@ -114,7 +114,8 @@ async fn hosts_that_fail_differently_are_cleaned_up_and_start_again() -> Result<
     let id = fleet.start_rerun(&id, failed_only.clone()).await?;
     fleet.ends_after(&id, "succeeded", "drain1 upgrade1 enable1 enable2 drain3 upgrade3 enable3").await?;
 
-    // The file's own rollback may have undone the first host. Keeping that host doesn't keep the second one's drain.
+    // The workflow's rollback may have undone the first host. Even if the re-run keeps that host's results, it must
+    // drain the second host again.
     fleet.steer("upgrade2.fail enable2.fail")?;
     let id = fleet.admin.run("ops.both", json!({})).await?;
     let shown = fleet.ends_after(&id, "failed", "drain1 upgrade1 enable1 drain2 upgrade2 undo2 enable2").await?;

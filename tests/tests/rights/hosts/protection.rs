@@ -391,7 +391,8 @@ async fn a_run_fails_if_its_cleanup_has_left_out_protected_hosts() -> Result<()>
     }
     let again = site.rerun(&id, json!({"tasks": ["last"]})).await?;
     assert_has(&site.ends(&again, "failed", "3").await["result"], error);
-    // The tasks are a second document, as in StackStorm. Neither the table nor the warning is among them.
+    // As in StackStorm, the tasks are printed as a second JSON document. The output has neither the table nor the
+    // warning.
     for (options, count) in [(&["-j"][..], 2), (&["-j", "--raw"], 1)] {
         let printed = site.admin.st2(site.dir.path()).args(["execution", "get", &id]).args(options).output()?.stdout;
         let documents = serde_json::Deserializer::from_slice(&printed).into_iter::<Value>();

@@ -12,7 +12,7 @@ export interface TaskDetail extends Task {
   data: Record<string, unknown>;
   /** The list of cleanup tasks that names it. */
   cleanup?: CleanupSection;
-  /** The nested list to whose cleanup it belongs. */
+  /** The nested list, if the step is part of that list's cleanup. */
   list?: string;
 }
 

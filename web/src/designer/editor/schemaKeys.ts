@@ -6,8 +6,8 @@ const fieldsOf = (value: unknown): FileSchema => (isFields(value) ? value : {});
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
 
 /**
- * Returns the keys that a file with steps may have below a path of keys, beside those that are `present` there. Lists on the
- * way are entered.
+ * Returns the keys that a file with steps allows below `path`, other than those that are already `present`. If a key in
+ * the path holds a list, the path continues in that list's elements.
  */
 export function keysBelow(root: FileSchema, path: string[], present: string[]): Suggestion[] {
   const schema = path.reduce((outer, key) => entryOf(root, outer, key), root);

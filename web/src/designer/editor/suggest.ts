@@ -30,7 +30,10 @@ export function* keysAround(text: Text, at: number): Generator<string> {
   }
 }
 
-/** Returns the keys on the other lines of the mapping at a place. While a key is being typed, the text isn't YAML. */
+/**
+ * Returns the other keys of the mapping at a position. It scans lines, because the text isn't valid YAML while a key is
+ * being typed.
+ */
 export function keysBeside(text: Text, at: number): string[] {
   const own = text.lineAt(at);
   const width = widthOf(text.sliceString(own.from, at));

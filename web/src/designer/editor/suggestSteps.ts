@@ -61,7 +61,7 @@ export async function suggestInSteps(
     : null;
 }
 
-/** Returns the start of the path at the cursor, if that is at a value of a step's `files`. */
+/** Returns the part of a path that is typed so far, if the cursor is at a value in a step's `files`. */
 function typedFile({ line, around }: Cursor): string | undefined {
   const isInline = /\bfiles: *\{[^}]*$/.test(line.replace(/\{\{.*?\}\}/g, ""));
   if (!isInline && around.at(-1) !== "files") return undefined;

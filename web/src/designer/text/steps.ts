@@ -9,7 +9,7 @@ export interface Step extends Task {
   data: Record<string, unknown>;
   /** Set for the first step of a cleanup. */
   cleanup?: CleanupSection;
-  /** The nested list to whose cleanup it belongs. */
+  /** The nested list, if the step is part of that list's cleanup. */
   list?: string;
   /** The section of that cleanup. */
   section?: CleanupSection;

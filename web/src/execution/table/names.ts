@@ -4,7 +4,7 @@ export function nounOf(table: Table): "Host" | "Item" {
   return table.has_only_hosts ? "Host" : "Item";
 }
 
-/** Returns the name of a step, after that of the cleanup step which has called or contains it. */
+/** Returns the name of a step. If a cleanup step calls or contains it, that step's name comes first. */
 export function stepName({ cleanup_step, name }: TableColumn): string {
   return cleanup_step ? `${cleanup_step} › ${name}` : name;
 }

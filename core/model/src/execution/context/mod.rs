@@ -72,7 +72,8 @@ json_struct! {
         workflow_execution: Id = "workflow_execution",
         /// The action for whose parameter the execution lists the choices.
         choices_for: String = "choices_for",
-        /// With RBAC, for an action of the pack `packs`: an administrator has requested it, and not with an action's token.
+        /// Set if an administrator has requested an action of the pack `packs` in person, not with an action's token.
+        /// Only set with RBAC.
         by_administrator: bool = "by_administrator",
         rerun: Box<RerunLink> = "re-run",
         policies: Box<PolicyStates> = "policies",

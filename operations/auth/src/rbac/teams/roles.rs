@@ -22,8 +22,10 @@ pub const HARMLESS_ACTIONS: [&str; 9] = [
     "core.wait",
 ];
 
-/// Actions that a team's workflows and rules may run. As the team, they reach only what its own remote actions reach. A
-/// member who ran them directly would log in with the node's keys.
+/// Actions that a team's workflows and rules may run, but its members may not run directly.
+///
+/// Run as the team, they reach only the hosts that the team's remote actions reach. Run by a member, they would log in
+/// with the node's keys.
 const LOGIN_ACTIONS: [&str; 1] = ["linux.wait_for_ssh"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

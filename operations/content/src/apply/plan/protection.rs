@@ -13,8 +13,10 @@ use super::ledger::Ledger;
 use crate::lint::host_policies::Surroundings;
 use crate::registration::host_policies;
 
-/// Call it once the ledger has all changes, and `packs` has only the staged packs that change. `teams` are those after
-/// the run.
+/// Returns the warnings about protected hosts for the plan of an apply.
+///
+/// The ledger must already have all changes, and `packs` must have only the staged packs that change. `teams` are the
+/// teams as they will be after the apply.
 pub async fn plan(services: &Services, packs: &Inventory, teams: &Teams, ledger: &mut Ledger) -> Result<Vec<String>> {
     let before = all_by(services, |policy: &Policy| policy.reference.clone()).await?;
     let mut after = before.clone();
@@ -65,7 +67,7 @@ pub async fn plan(services: &Services, packs: &Inventory, teams: &Teams, ledger:
     Ok(warnings)
 }
 
-/// Changes the surroundings to those after the run.
+/// Updates the surroundings to the state that they will have after the apply.
 fn foresee(surroundings: &mut Surroundings, packs: &Inventory, teams: &Teams, writes: &[SettingChange]) {
     replace(
         &mut surroundings.hosts,

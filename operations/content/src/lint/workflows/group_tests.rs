@@ -10,9 +10,10 @@ use crate::lint::code::each_template;
 use crate::lint::findings::{Findings, Place};
 use crate::lint::report::Code;
 
-/// The tokens between the operands of different tests.
+/// The tokens that separate one test from the next.
 const BOUNDARIES: [&str; 7] = [END, "and", "or", "if", "elif", "else", "=>"];
-/// The tokens with which a test may build or choose another value than that of its subject.
+/// The tokens that can derive a new value from the subject, or replace it. A test with one of them may not be about the
+/// subject itself.
 const BUILDERS: [&str; 7] = ["+", "~", "default", "d", "replace", "for", "set"];
 const COMPARISONS: [&str; 4] = ["==", "!=", "=", "in"];
 /// The tests, filters and methods that look for their argument.

@@ -57,7 +57,7 @@ impl<'t> Tokens<'t> {
         Self(tokens)
     }
 
-    /// Returns them with [`END`] around each tag.
+    /// Returns all tokens, with [`END`] before and after those of each tag.
     pub fn all(&self) -> &[&'t str] {
         &self.0
     }

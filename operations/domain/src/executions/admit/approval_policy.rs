@@ -54,7 +54,7 @@ pub(super) enum Subject {
     Hosts {
         /// Id of the approval.
         id: Id,
-        /// Name the hosts.
+        /// The lines of the approval's details that name the hosts.
         lines: Vec<String>,
     },
 }
@@ -108,7 +108,7 @@ pub(super) async fn question(
         Subject::Hosts { id, lines: hosts } => {
             lines.extend(hosts);
             let article = if draft.is_some() { "a draft of " } else { "" };
-            // These approvers may have no right to view the execution, where others read the draft.
+            // The draft's code goes into the approval, because these approvers may have no right to view the execution.
             (id, format!("{} {article}{name} on protected hosts?", verb(guarded)), Vec::new(), draft)
         }
     };

@@ -113,7 +113,7 @@ pub(crate) async fn on_completed(services: &Services, execution: &Execution) -> 
     }
 }
 
-/// Returns the shared approval for which a task waited when it ended, if that can't be decided because of a cancellation.
+/// Returns the shared approval that an ended task was waiting for, if a cancellation has made that approval obsolete.
 async fn obsolete_question(services: &Services, task: &Execution) -> Result<Option<Id>> {
     let Some(&id) = task.awaited_approvals.last() else { return Ok(None) };
     let Some(approval) = services.store.read::<Execution>(id).await? else { return Ok(None) };
@@ -163,7 +163,8 @@ async fn release(services: &Services, guarded: Id, approval: &Execution, refusal
     let guarded = update(services, guarded, |guarded, now| {
         // A nested workflow passes the approver on to its later tasks.
         let is_covered = guarded.status.is_unclaimed() || guarded.action_is_workflow;
-        // A task gets the approver of protected hosts with the consent, if it needs that.
+        // The approver of protected hosts isn't added here. A task that needs the consent gets the approver along with
+        // it.
         let is_covered = is_covered && kinds::protected_hosts(approval).is_none();
         let has_new_approver = is_covered && guarded.add_approvers(approval::approver(approval).as_slice());
         if guarded.status.is_completed() || !guarded.awaited_approvals.contains(&approval.id) {

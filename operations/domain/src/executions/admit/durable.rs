@@ -20,8 +20,8 @@ pub(crate) fn is_reboot_or_copy(plan: &Plan) -> bool {
     [REBOOT_RUNNER, COPY_RUNNER].contains(&plan.runner.name.as_str())
 }
 
-/// Returns `true` if another runner is known to be able to continue a new execution. If a template decides that, its
-/// runner says so later.
+/// Returns `true` if it is already known at admission that another runner can continue the execution. If that depends
+/// on a template, the runner records it later.
 pub(crate) fn is_adoptable(services: &Services, plan: &Plan, execution: &Execution) -> bool {
     if plan.action.is_repeatable() {
         return services.supports(Feature::DURABLE_SCRIPTS);

@@ -20,7 +20,8 @@ pub async fn host_lines(services: &Services, execution: &Execution) -> Result<Ve
     let selection = execution.selection.as_deref().unwrap_or(&none);
     let recorded = BTreeSet::from_iter(execution.hosts.iter().flat_map(|hosts| hosts.names()).map(String::as_str));
     let mut items = Vec::from_iter(selection.lists.values().flat_map(|list| &list.items).map(String::as_str));
-    // Lists without a selector aren't part of the selection. Their addresses and labels are recorded separately.
+    // A list without selectors isn't part of the selection. The execution records its addresses and labels as separate
+    // names, so the written lists are needed to pair them again.
     let written = written_lists(services, execution).await?;
     let written = Vec::from_iter(written.iter().flat_map(|list| list.split([',', '\n'])).map(str::trim));
     let labeled = written.iter().copied().filter(|item| {
@@ -28,14 +29,14 @@ pub async fn host_lines(services: &Services, execution: &Execution) -> Result<Ve
     });
     let labeled = Vec::from_iter(labeled);
     let in_labeled = BTreeSet::from_iter(labeled.iter().flat_map(|item| names(item)));
-    // Another item may reach the same address on another port.
+    // An item without a label may have the same address as a labeled one, with another port. It is listed too.
     let others = written
         .iter()
         .copied()
         .filter(|item| !item.contains(LABEL_SEPARATOR) && host_names(item).any(|name| in_labeled.contains(name)));
     items.extend(others.chain(labeled.iter().copied()));
     if execution.completes().is_some() && !execution.action_is_workflow {
-        // Only the hosts that haven't succeeded are still recorded.
+        // A re-run on the failed hosts records only the hosts that haven't succeeded yet.
         items.retain(|item| names(item).last().is_some_and(|name| recorded.contains(name)));
     }
     let mut named = BTreeSet::from_iter(items.iter().flat_map(|item| names(item)));

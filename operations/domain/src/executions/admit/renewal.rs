@@ -78,8 +78,8 @@ async fn ask(services: &Services, execution: StoredExecution) -> Result<StoredEx
     wait(services, &execution, &approval, is_by_policy).await
 }
 
-/// Lets an execution wait for an approval that is open, or fails it for one that was refused. `is_by_policy` is set for the
-/// approval of its action's policy.
+/// Makes an execution wait for an open approval, or fails the execution if the approval was refused. `is_by_policy` is
+/// set if the approval comes from the policy of the execution's own action.
 async fn wait(
     services: &Services,
     execution: &StoredExecution,

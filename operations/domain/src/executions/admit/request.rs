@@ -130,7 +130,7 @@ impl ExecutionRequest {
         self.requesting_team().or(self.context.requester()).unwrap_or(services.system_user())
     }
 
-    /// Returns those whose roles limit what the parameters may say.
+    /// Returns the principals who wrote the parameters. Their roles limit which values are allowed.
     pub fn writers(&self, services: &Services) -> Vec<OwnedPrincipal> {
         match &self.source {
             ParameterSource::Caller if self.is_from_node_host => Vec::new(),

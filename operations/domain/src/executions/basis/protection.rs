@@ -37,7 +37,7 @@ pub enum ObstacleKind {
     Unused,
 }
 
-/// Returns all that stands between an execution and its protected hosts. It may log in only if there is nothing.
+/// Returns the obstacles that keep an execution from its protected hosts. It may log in only if there are none.
 pub fn obstacles(purpose: Purpose, protections: &[Protection]) -> Vec<Obstacle> {
     let obstacle = |Protection { policy, hosts, approved, used }: &Protection| {
         let (kind, hosts) = match purpose {
@@ -135,7 +135,7 @@ mod tests {
                 prop_assert!(question.hosts.is_subset(&own.hosts) && question.hosts.is_disjoint(&own.approved));
                 own.approved.extend(question.hosts);
             };
-            // Nothing is left to ask when the window opens.
+            // All approvals come before the wait for a window, so none is left to ask for when the window opens.
             prop_assert!(all.iter().all(|one| one.policy.is_window() || one.hosts.is_subset(&one.approved)));
             let is_closed = all.iter().any(|one| one.policy.is_window() && !one.hosts.is_empty());
             prop_assert_eq!(matches!(last, Verdict::Wait), is_closed);

@@ -17,7 +17,7 @@ pub struct StoredResult {
     pub(crate) value: Option<ResultValue>,
     /// Size of the whole result in bytes.
     size: u64,
-    /// Set if it is an error that stands for a result that was too large.
+    /// Set if the real result was too large, and an error was stored in its place.
     pub(crate) is_substitute: bool,
 }
 

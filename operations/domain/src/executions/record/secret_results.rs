@@ -25,7 +25,7 @@ const TOO_LARGE: &str = "The result contains secrets, and is too large to be enc
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct WithheldParts {
     passed: HiddenParts,
-    /// The ends of the streams that no template reads. They apply after `passed`.
+    /// The last parts of the streams that no template reads. They are restored after `passed`.
     unread: HiddenParts,
 }
 
@@ -84,7 +84,8 @@ pub fn restore(services: &Services, execution: &Execution, stored: Json, reader:
     restored.map(Json::from).ok_or_else(mismatch)
 }
 
-/// Masks a workflow's result so far, which no other workflow reads.
+/// Masks the interim result of a running workflow. No other workflow reads that result, so nothing has to be kept for
+/// restoring it.
 pub fn mask_interim(services: &Services, workflow: &Execution, result: Json) -> Json {
     match ExecutionSecrets::open(services, workflow) {
         Ok(secrets) if secrets.texts.encrypts_results() => Masker::new(&secrets.texts).mask_json(result),
@@ -93,7 +94,7 @@ pub fn mask_interim(services: &Services, workflow: &Execution, result: Json) -> 
 }
 
 impl WithheldParts {
-    /// Adds them to the secrets of the execution that gets the masked result.
+    /// Stores these parts among the encrypted secrets of the execution whose result was masked.
     pub(crate) fn store_in(&self, services: &Services, execution: &mut Execution) -> Result<()> {
         let mut secrets = ExecutionSecrets::open(services, execution)?;
         secrets.texts.set_encrypts_results();
@@ -113,8 +114,10 @@ impl Withheld {
     }
 }
 
-/// Takes the secrets out of a result, in which the texts `found` occur. The workflow above learns them first, so that it
-/// masks whatever it gets in clear. May be repeated.
+/// Removes the secrets from a result.
+///
+/// `found` has the secret texts that occur in it. They are first added to the parent workflow's secrets, so that the
+/// parent masks them when it gets the result in plaintext. This function is idempotent.
 pub(crate) async fn withhold(
     services: &Services,
     execution: &Execution,

@@ -96,7 +96,7 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
     async fn view(&self, execution: Id) -> Result<Option<WorkflowView>>;
 }
 
-/// The hosts of a task or item that may not be stored yet.
+/// The hosts of a task or item whose execution may not be stored yet.
 #[derive(Debug, Clone)]
 pub struct PlannedHosts {
     /// Ref of its action; empty if that is unknown.

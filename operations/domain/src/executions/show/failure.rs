@@ -66,7 +66,8 @@ impl Failure {
     }
 }
 
-/// Returns the first error of a section of a cleanup, unless it is the very first error, and thus the cause.
+/// Returns the first error in one section of a cleanup. Returns `None` if that is also the workflow's first error,
+/// which is already reported as the cause.
 fn later_error<'a>(errors: impl Iterator<Item = &'a Value>, section: &str) -> Option<&'a Value> {
     let (position, error) = errors.enumerate().find(|(_, error)| error["cleanup"] == section)?;
     (position > 0).then_some(error)

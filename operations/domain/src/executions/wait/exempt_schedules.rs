@@ -25,7 +25,7 @@ pub(in crate::executions) async fn is_exempt_tick(
 async fn is_tick(services: &Services, cause: &TriggeredBy) -> Result<bool> {
     let timer = match services.catalog.snapshot(cause.trigger).await? {
         Some(snapshot) => snapshot.body["id"].as_str().and_then(|id| id.parse().ok()),
-        // The first execution of a trigger stores its snapshot.
+        // The snapshot is stored with the trigger's first execution. Until then, the trigger is looked up by its ref.
         None => match cause.trigger_ref() {
             Some(reference) => services.catalog.trigger(&reference).await?.map(|trigger| trigger.id),
             None => None,

@@ -154,7 +154,8 @@ pub async fn mark_pending(
             return Ok(false);
         }
         require_attempt(execution, claimed)?;
-        // An adopted attempt has a record of its lost runners, but no work on hosts.
+        // An adopted attempt has `remote_work` only to record its lost runners. It has no work on hosts to keep track
+        // of.
         execution.remote_work = None;
         if execution.status == Status::Canceling {
             advance(execution, Status::Canceled, now)?;

@@ -54,7 +54,7 @@ async fn choosers(services: &Services, inquiry: &Execution, user: Principal<'_>)
     }
     let teams = rights.teams().await?;
     let workflows = ancestors(services, inquiry.parent).await?;
-    // A workflow from a team's `uses` acts as that team, but can reach more hosts.
+    // A workflow from a team's `uses` acts as that team, but can also reach the hosts that its author has chosen.
     let needs_hosts =
         workflows.iter().any(|workflow| workflow.team().is_none() || teams.of_ref(&workflow.action).is_none());
     let mut is_restricted = false;

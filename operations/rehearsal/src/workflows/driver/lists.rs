@@ -15,12 +15,13 @@ use crate::Result;
 #[derive(Debug, Clone, Copy)]
 pub(super) struct EnteredList {
     pub item: Option<u32>,
-    /// The time at which a timeout around the list stops its main steps.
+    /// The time at which the timeout of the parent step or the workflow stops the list's main steps.
     pub deadline: Option<Timestamp>,
 }
 
 impl Driver<'_> {
-    /// Runs a list ahead of the workflow's clock. The list counts as running until the time that it has taken has passed.
+    /// Runs all steps of a list at once, ahead of the workflow's simulated clock. The workflow sees the list as running
+    /// until its clock catches up.
     pub(super) fn run_list(
         &mut self,
         (task, route): (&Arc<str>, u32),
@@ -72,7 +73,7 @@ impl Driver<'_> {
     }
 }
 
-/// Returns the event with which a list's workflow would report to the one around it.
+/// Returns the event by which a nested list would report its status to the enclosing workflow.
 fn end_of(list: &Conductor, item: Option<u32>) -> TaskEvent {
     if !list.status().is_completed() {
         return TaskEvent::new(item, Status::Paused, None);

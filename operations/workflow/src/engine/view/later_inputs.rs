@@ -7,12 +7,12 @@ use model::host::selector::list_in;
 use super::planned_inputs::Planned;
 use crate::orquesta::{NodeId, Program};
 
-/// Returns those of all main tasks.
+/// Returns the inputs of all main tasks.
 pub fn of_program(program: &Program) -> Vec<Planned> {
     from_tasks(program, program.graph.starts().to_vec())
 }
 
-/// Returns those of these main tasks, of the tasks that may follow them, and of their nested lists.
+/// Returns the inputs of these main tasks, of the tasks that may follow them, and of their nested lists.
 pub(super) fn from_tasks(program: &Program, mut next: Vec<NodeId>) -> Vec<Planned> {
     let mut seen = BTreeSet::new();
     let mut found = Vec::new();

@@ -124,7 +124,8 @@ impl Conductor {
         self.program.graph.get(self.program.graph.node_of(task)?).section
     }
 
-    /// Returns the cleanup tasks that start from their beginning after a re-run from these tasks, even if it names them.
+    /// Returns the cleanup tasks that a re-run from the `named` tasks must run from their beginning. These are the
+    /// tasks of all sections after the earliest named one, even if they are named too.
     pub fn tasks_starting_anew<'a>(&self, named: impl Iterator<Item = &'a str>) -> BTreeSet<String> {
         let reopened = named.map(|task| self.section_of(task)).min().flatten();
         let tasks = self.program.definition.tasks.keys();

@@ -19,20 +19,20 @@ impl Conductor {
         self.step(task).is_some_and(|step| step.has_cleanup)
     }
 
-    /// Records that a timeout is the reason for a cancellation. For a nested list, that is a failure: the limit of its step
-    /// is the list's own.
+    /// Records that a timeout has caused the cancellation. A nested list treats that as a failure, because the timeout
+    /// of its parent step is also the list's own timeout.
     pub fn record_timeout_cancellation(&mut self) {
         self.state.cleanup.is_canceled_by_timeout |=
             self.is_nested_list() && self.is_cleanup_pending() && self.section().is_none();
     }
 
-    /// Returns `true` for an error in a nested list's cleanup that has succeeded nonetheless.
+    /// Returns `true` if the error occurred in a nested list's cleanup, and that cleanup has succeeded despite it.
     pub fn is_allowed_cleanup_error(&self, error: &ErrorEntry) -> bool {
         self.is_nested_list() && error.cleanup.is_some() && !self.state.cleanup.has_failed
     }
 
-    /// Returns the first step of a nested list if a re-run from these steps must begin there instead. After a cleanup, the
-    /// later main steps can't rely on the earlier ones.
+    /// Returns the first step of a nested list if a re-run must begin there, instead of at the given `steps`. Once the
+    /// list's cleanup has run, its later main steps can't rely on the earlier ones.
     pub fn restart_point<'a>(&self, mut steps: impl Iterator<Item = &'a str>) -> Option<&str> {
         let main = self.step_names(None);
         let has_cleaned = CleanupSection::ALL.into_iter().any(|section| !self.reached_steps(Some(section)).is_empty());

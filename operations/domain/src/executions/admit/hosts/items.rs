@@ -38,7 +38,7 @@ pub async fn select_items(
     let mut unused = BTreeMap::new();
     if purpose == Purpose::Cleanup {
         unused = Box::pin(protection::unused_items(services, workflow, &items)).await?;
-        // A plain address stays in the list, and its task is refused.
+        // Only selected hosts are skipped. A plain address stays in the list, and its task is refused later.
         unused.retain(|name, _| resolver.selection.hosts.contains_key(name));
         items.retain(|item| Selector::host_in(item).is_none_or(|name| !unused.contains_key(name)));
         Box::pin(protection::left_out::record(services, workflow, &unused)).await?;

@@ -16,13 +16,13 @@ use crate::rendering::authorship::author_of_action;
 use crate::services::catalog::Plan;
 use crate::{Denial, DomainError, Feature, Result, Services};
 
-/// A list that the rights of its writers, or of its team, don't permit.
+/// A list of hosts that was refused, because its writers or its team lack the right to a host.
 pub(super) struct RefusedList<'a> {
     pub parameter: &'a str,
     pub list: &'a WrittenList,
-    /// Those who wrote the request's parameters.
+    /// The users and teams who wrote the request's parameters.
     pub writers: &'a [OwnedPrincipal],
-    /// Those who would need the right to all its hosts outside a team.
+    /// The principals who would need the right to all hosts of the list if the execution didn't run as a team.
     pub users: &'a BTreeSet<OwnedPrincipal>,
     pub choosers: &'a Choosers,
 }
@@ -31,11 +31,13 @@ pub(super) struct Loan {
     pub resolved: ResolvedList,
     /// Those who need the right to the hosts.
     pub users: BTreeSet<OwnedPrincipal>,
-    /// Set if the list is a part of the default. Like a value of an `enum`, it then counts as the author's choice.
+    /// Set if the list selects only hosts of the parameter's default. Like a value of an `enum`, it then counts as the
+    /// author's choice.
     pub is_within_default: bool,
 }
 
-/// Returns `true` if someone lacks the right to a host, and all nodes know lent hosts.
+/// Returns `true` if lending may overcome the error. The error must be a missing right to a host, and all nodes must
+/// support lending.
 pub(super) fn may_lift(services: &Services, error: &DomainError) -> bool {
     let is_denied = matches!(
         error,
@@ -44,8 +46,8 @@ pub(super) fn may_lift(services: &Services, error: &DomainError) -> bool {
     is_denied && services.supports(Feature::MARKS)
 }
 
-/// Returns `true` for a workflow that belongs to no team but runs for one, and for its tasks. Their marks show every part
-/// that the team has chosen.
+/// Returns `true` for a workflow that a team runs through its `uses`, and for that workflow's tasks. The marks of these
+/// executions identify every value that the team has chosen.
 pub(super) fn is_in_used_workflow(execution: &Execution) -> bool {
     let is_team = |by: &Chooser| matches!(by, Chooser::Limited(chooser) if chooser.as_principal().is_team());
     execution.context.acting_team().is_some()
@@ -64,7 +66,8 @@ impl RefusedList<'_> {
         let text = &self.list.text;
         let team = execution.context.acting_team();
         let is_by_team = self.writers.iter().any(|writer| Some(writer.as_principal()) == team);
-        // The callers of a workflow may have no right to run its tasks' actions on their defaults.
+        // A workflow's caller may have no right to run a task's action directly, so that action's default isn't lent to
+        // them.
         let may_run_default = execution.parent.is_none() || (is_by_team && self.choosers.keys().all(is_team));
         if may_run_default
             && let Some(default) = plan.default_hosts(self.parameter)
@@ -86,7 +89,8 @@ fn is_team(principal: &OwnedPrincipal) -> bool {
     principal.as_principal().is_team()
 }
 
-/// Makes the hosts in a parameter the author's choice for the tasks below. The value must still not become code.
+/// Marks the hosts in a parameter as the author's choice, for the tasks below this execution. The value stays
+/// untrusted, so it still can't become code.
 pub(super) fn attribute_to_author(execution: &mut Execution, parameter: &str) {
     let Some(marks) = execution.marks.as_mut() else { return };
     let kept = marks.parameters.remove(parameter).unwrap_or_default();

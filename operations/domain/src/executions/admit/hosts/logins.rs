@@ -99,8 +99,10 @@ impl PermittedHosts {
     }
 }
 
-/// Returns `true` for a request with the token of `squall env`, which has all rights but no roles. A user of that name
-/// gets here only if a route has checked their right: otherwise they need a role for the action, or a rule or workflow.
+/// Returns `true` for a request with the token of `squall env`, which has all rights but no roles.
+///
+/// A person with the same user name passes this test only if an API route has already checked their right. Any other
+/// way to start the action needs a role, a rule or a workflow, and those cases return `false`.
 fn is_from_node_host(execution: &Execution) -> bool {
     execution.context.principal() == Some(model::Principal::User(OPERATOR))
         && execution.admitted_for.is_empty()

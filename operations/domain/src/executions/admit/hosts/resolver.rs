@@ -69,8 +69,10 @@ impl<'a> Resolver<'a> {
         Ok(Self { services, execution, purpose, above, approved, earlier, known, is_lent: false, selection })
     }
 
-    /// Returns `true` if a list selects nothing but hosts that `outer` selects. Apart from the selectors of `outer`, it
-    /// must not include other hosts either, even if it removes them again.
+    /// Returns `true` if `list` selects only hosts that `outer` selects.
+    ///
+    /// The list may repeat the selectors of `outer`. It may not include any other host, even if a later item removes
+    /// that host again.
     pub async fn is_within(&mut self, list: &str, outer: &str) -> Result<bool> {
         for group in lists::groups_in(outer).map_err(DomainError::Invalid)? {
             match self.pin_members(group).await {
@@ -90,7 +92,8 @@ impl<'a> Resolver<'a> {
         Ok(expand(list)?.iter().chain(&added).all(|item| permitted.contains(item)))
     }
 
-    /// Like [`Self::resolve`], but neither the execution's team nor the earlier work of its run counts.
+    /// Like [`Self::resolve`], but checks only the rights of `users` and `choosers`. The execution's team, and the
+    /// hosts that its run has already used, grant nothing.
     pub async fn resolve_lent(
         &mut self,
         list: &str,

@@ -52,8 +52,10 @@ impl<'a> Judge<'a> {
         column.can_undo() && column.is_shown()
     }
 
-    /// A rollback for some rows says which ones it undoes. Where a run has none, nothing says that. The rollback of a nested
-    /// list says nothing about one outside that list.
+    /// Returns the rollback steps that may have undone any row, because they didn't run for specific rows.
+    ///
+    /// Such a step is left out if the same run also has a rollback for specific rows, which shows what was undone.
+    /// However, the rollback of a nested list doesn't account for a rollback step outside that list.
     fn find_blind_rollbacks(&self) -> Vec<(ColumnId, Timestamp)> {
         let Grid { facts, marks, .. } = self.grid;
         let main = marks.keys().filter(|(column, _)| self.columns[*column].cleanup.is_none());
@@ -85,7 +87,7 @@ impl<'a> Judge<'a> {
         let rollback = self.rollback(&marks);
         let Verdict(state, step, cause) = self.verdict(row, &marks, rollback);
         let failed_cleanup = self.failed_cleanup(&marks);
-        // Steps of a rollback that have succeeded don't prove that such a row is as it was.
+        // After a failed cleanup or an unknown step, even a successful rollback doesn't prove that the row is restored.
         let is_in_doubt = failed_cleanup.is_some() || self.has_unknown_step(&marks);
         let rollback =
             rollback.map(|own| if own == CellState::Succeeded && is_in_doubt { CellState::Unknown } else { own });

@@ -90,13 +90,14 @@ pub(super) async fn plain_targets(services: &Services, mut plain: Vec<PlainHost>
     plain.dedup();
     plain.truncate(MAX_LOCKED_HOSTS + 1);
     let candidates = Box::pin(candidates(services, &plain)).await?;
-    // All nodes must agree on the keys of an execution.
+    // All nodes must compute the same lock keys, so other spellings count only once every node recognizes them.
     let knows_spellings = services.supports(Feature::LASTING_HOST_LOCKS);
     let target = |item: PlainHost| {
         let is_locked = |host: &&Host| item.is_literally(host) || (knows_spellings && item.is(host));
         let locked = Vec::from_iter(candidates.iter().filter(is_locked));
         let mut keys = BTreeSet::from_iter(locked.iter().map(|host| key_of(&host.name)));
-        // For another spelling, a run that began before the upgrade may still hold this key.
+        // If the item matches a host only by another spelling, it also takes the key of its plain address. A run that
+        // began before the upgrade may still hold that key.
         if !locked.iter().any(|host| item.is_literally(host)) {
             let hash = Id::of_content(format!("{} {}", item.address, item.port).as_bytes());
             keys.insert(format!("{KEY_PREFIX}:{hash}"));

@@ -16,7 +16,8 @@ use crate::executions::basis::purpose;
 use crate::executions::record::kinds;
 use crate::{Result, Services};
 
-/// Returns the policies that protect some of these hosts from the execution, whether or not their windows are closed.
+/// Returns the policies that protect some of these hosts and don't exempt the execution. Windows are included even if
+/// they are open.
 pub(in crate::executions) async fn applying(
     services: &Services,
     execution: &Execution,
@@ -46,8 +47,9 @@ pub(in crate::executions) async fn applying(
     Ok(Some((run, applying)))
 }
 
-/// For a re-run from tasks, returns the protected hosts for which the run that it continues has asked. It asks for them
-/// before it starts, because its tasks or its cleanup may return to them.
+/// For a re-run from tasks, returns the protected hosts for which the earlier run requested approval.
+///
+/// The re-run asks for these hosts before it starts, because its tasks or its cleanup may return to them.
 async fn of_continued_run(services: &Services, rerun: &Execution, policy: &Policy) -> Result<Vec<String>> {
     let Some(id) = rerun.continued().filter(|_| rerun.parent.is_none() && rerun.status.is_unclaimed()) else {
         return Ok(Vec::new());
@@ -59,7 +61,7 @@ async fn of_continued_run(services: &Services, rerun: &Execution, policy: &Polic
     Ok(found.filter(|host| policy.protects(host)).map(|host| host.name).collect())
 }
 
-/// Returns those of the windows on hosts for which an execution has to wait. A cleanup never does.
+/// Returns the windows on hosts that apply to an execution. None applies to a cleanup.
 pub(super) async fn windows(
     services: &Services,
     execution: &Execution,

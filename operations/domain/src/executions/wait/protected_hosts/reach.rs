@@ -30,7 +30,8 @@ impl Reach {
         reach.plain.extend(written.bastion());
         for (name, host) in execution.selection.iter().flat_map(|selection| &selection.hosts) {
             reach.selected.insert(name.clone());
-            // Another host may be registered with the same address, and this port.
+            // With the parameter `port`, the login may reach another registered host that has this address and that
+            // port.
             if let Some(port) = written.other_port().filter(|_| host.login.port.is_none()) {
                 let address = host_key(host.login.address.as_ref().unwrap_or(name));
                 reach.plain.push(PlainHost { address, port, label: None });
@@ -41,7 +42,8 @@ impl Reach {
 
     /// Leaves out the hosts that only an attempt can determine.
     pub async fn before_start(services: &Services, execution: &Execution) -> Result<Self> {
-        // Such a workflow reaches a plain address only through a task with credentials of its own, and that task asks.
+        // A team without the node's keys reaches a plain address only through a task that has its own credentials. That
+        // task requests the approval, so the workflow doesn't.
         if execution.action_is_workflow && services.settings.team_without_node_keys(execution).is_some() {
             return Ok(Self::new(execution, &WrittenHosts::default()));
         }
@@ -56,7 +58,10 @@ impl Reach {
         Ok(Self::new(execution, &written))
     }
 
-    /// Leaves out what depends on a default that is a template, because that may have had another value at the start.
+    /// Returns the hosts that a started execution has certainly reached.
+    ///
+    /// Hosts that depend on a templated default are left out, because the template may have had another value when the
+    /// execution started.
     pub async fn certain(services: &Services, started: &Execution) -> Result<Self> {
         let written = match Plan::of_execution(services, started).await {
             Ok(plan) if !plan.parameters.get("port").is_some_and(|port| has_template(&port["default"])) => {
@@ -68,7 +73,8 @@ impl Reach {
         Ok(Self::new(started, &written))
     }
 
-    /// Returns the addresses that an adopted attempt didn't have before. It renders its defaults again.
+    /// Returns the plain addresses that are new since the attempt was first claimed. An adopted attempt renders its
+    /// defaults again, so its addresses can change.
     pub fn since_claim(execution: &Execution, written: &WrittenHosts) -> Self {
         let recorded = execution.hosts.iter().flat_map(|hosts| hosts.names());
         let recorded = BTreeSet::from_iter(recorded.map(|name| host_key(name)));

@@ -61,7 +61,8 @@ pub(in crate::executions) fn given<'a>(
     root.coverage.iter().flat_map(|coverage| &coverage.protected).filter(|given| given.policy == policy.reference)
 }
 
-/// Finds the tasks below an outermost execution, and those of later runs of its action in the same trace.
+/// Returns a query for the tasks below an outermost execution. It also matches the tasks of later runs of the same
+/// action in the same trace.
 pub(in crate::executions) fn tasks_since(root: &Execution) -> Query {
     Query::eq("trace", root.trace_id())
         .and(Condition::Eq("root_action", root.action.as_str().into()))
@@ -76,7 +77,7 @@ async fn runs_as_saved(services: &Services, execution: &Execution) -> Result<boo
     if is_edited || execution.registered_action() != execution.action {
         return Ok(false);
     }
-    // Before its start, only a draft has authors. Its snapshot may not be stored yet.
+    // Before it starts, a draft is recognized by its authors, because its snapshot may not be stored yet.
     let is_new_draft = execution.attempt == 0 && !execution.authors.is_empty();
     Ok(!is_new_draft && draft::definition(services, execution).await?.is_none())
 }

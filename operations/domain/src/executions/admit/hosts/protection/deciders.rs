@@ -61,7 +61,8 @@ pub(super) async fn why_nobody(services: &Services, policy: &Policy, question: &
     Ok(Some(reasons.join(", and ")))
 }
 
-/// Leaves out the users as whom rules and sensors work, unless a person can sign in with that name.
+/// Returns the users who are people. The service users of rules and sensors are left out, unless a person can sign in
+/// with the same name.
 async fn people_among(services: &Services, users: &BTreeSet<String>) -> Result<Vec<String>> {
     let mut people = Vec::new();
     for user in users {

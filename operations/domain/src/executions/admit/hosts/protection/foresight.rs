@@ -26,7 +26,8 @@ pub(super) async fn protected_hosts(
     task: &Execution,
     policy: &Policy,
 ) -> Result<BTreeSet<String>> {
-    // The workflows come first, because they forget a launch only after its task is stored.
+    // A workflow forgets a planned launch only after its task is stored. Reading the workflows before the stored tasks
+    // therefore misses no launch.
     let mut reach = of_workflows(services, run, task, policy).await?;
     if !run.above.is_empty() {
         reach.add(of_waiting_tasks(services, run.root(task), policy).await?);
@@ -46,13 +47,14 @@ async fn of_workflows(services: &Services, run: &Run, task: &Execution, policy: 
     for workflow in &run.above {
         pending.extend(workflows.planned_hosts(workflow).await?);
     }
-    // A draft doesn't run the saved file, and a re-run from tasks runs only a part. Before its start, only a draft has authors.
+    // The saved file predicts the hosts only for an ordinary run. A draft runs other code, and a re-run from tasks runs
+    // only a part. A draft is recognized by its authors, which no other execution has before it starts.
     if run.above.is_empty() && task.authors.is_empty() && task.continued().is_none() {
         pending.push(PlannedHosts { action: task.action.clone(), list: String::new() });
     }
     let mut read = BTreeSet::new();
     while let Some(planned) = pending.pop() {
-        // The admission of the task reports a faulty list.
+        // An invalid list is skipped here, because the admission of its task reports it.
         let Ok(named) = lists::groups_in(&planned.list) else { continue };
         if policy.exempts(&planned.action) {
             continue;

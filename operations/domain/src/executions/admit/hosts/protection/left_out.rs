@@ -36,8 +36,9 @@ pub(in crate::executions::admit::hosts) async fn record(
     recorded.await.map(drop)
 }
 
-/// Returns the error of a workflow whose tasks have all succeeded, if its cleanup has left out hosts. A workflow inside a
-/// cleanup has none, so that the rest of that cleanup runs.
+/// Returns the error with which an otherwise successful workflow must fail, because its cleanup has skipped hosts.
+///
+/// Returns `None` for a workflow that is itself part of a cleanup, so that the rest of that cleanup runs.
 pub async fn failure(services: &Services, workflow: &Execution) -> Result<Option<String>> {
     let mut hosts = recorded(workflow);
     hosts.extend(of_continued_cleanup(services, workflow).await?);
@@ -60,7 +61,9 @@ fn recorded(workflow: &Execution) -> Reasons {
     workflow.selection.as_ref().map(|selection| selection.skipped_by_cleanup.clone()).unwrap_or_default()
 }
 
-/// A re-run that starts no main task continues the earlier cleanup, so what that has left out is still missing.
+/// Returns the hosts that earlier runs have skipped in the cleanup that this re-run continues.
+///
+/// A re-run that starts no main task doesn't repeat that cleanup, so those hosts still haven't been cleaned up.
 async fn of_continued_cleanup(services: &Services, rerun: &Execution) -> Result<Reasons> {
     let mut hosts = Reasons::new();
     let Some(original) = rerun.continued() else { return Ok(hosts) };

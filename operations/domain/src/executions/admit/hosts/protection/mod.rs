@@ -64,8 +64,8 @@ async fn find(
     Ok(found)
 }
 
-/// Returns what protects the hosts that are known before an execution starts. Without a policy on hosts, this reads only a
-/// cache.
+/// Returns the protections of the hosts that are known before an execution starts. If there is no policy on hosts, this
+/// reads only a cache.
 pub(crate) async fn before_start(services: &Services, execution: &Execution, at: Timestamp) -> Result<Vec<Protection>> {
     let policies = services.catalog.host_policies().await?;
     if policies.is_empty() {
@@ -76,8 +76,10 @@ pub(crate) async fn before_start(services: &Services, execution: &Execution, at:
     Box::pin(find(services, execution, purpose, &policies, &reach, at)).await
 }
 
-/// Puts approvals in front of a new run, and takes from a cleanup the selected hosts that it may not reach. Returns `true`
-/// for a task that lacks a consent. It asks once it is stored, because its whole run shares the question.
+/// Applies the policies on hosts to a new execution.
+///
+/// A new run gets its approvals, and a cleanup loses the selected hosts that it may not reach. Returns `true` for a
+/// task that lacks a consent. Such a task asks only after it is stored, because its whole run shares the approval.
 pub(in crate::executions::admit) async fn admit(services: &Services, admitted: &mut AdmittedExecution) -> Result<bool> {
     let protections = before_start(services, &admitted.execution, services.now()).await?;
     if protections.is_empty() {
@@ -99,7 +101,8 @@ pub(in crate::executions::admit) async fn admit(services: &Services, admitted: &
     Ok(asks_later)
 }
 
-/// Leaves the hosts out, so that the others are still cleaned up. If a list would be empty, the claim refuses the task.
+/// Removes the unused hosts from a cleanup's selection, so that the others are still cleaned up. If that would empty a
+/// list, the selection stays unchanged, and the claim refuses the task.
 fn skip(cleanup: &mut Execution, unused: &Obstacle) {
     let Some(mut selection) = cleanup.selection.as_deref().cloned() else { return };
     let reason = skip_reason(unused);
@@ -139,7 +142,8 @@ pub(super) async fn require_for_login(services: &Services, execution: &Execution
     if reach.is_empty() || (execution.selection.is_none() && !services.catalog.hosts().await?.has_hosts) {
         return Ok(());
     }
-    // The cache may lack a policy that another node has stored. Refs of actions can be in this range too.
+    // This reads the store, because the cache may lack a policy that another node has just stored. The range also
+    // matches some refs of actions, which are filtered out below.
     let targets = Query::filter(Condition::Ge("resource_ref", "group:".into()))
         .and(Condition::Lt("resource_ref", "host;".into()));
     let stored = services.store.find_all::<Policy>(&targets).await?.into_iter().map(|policy| Arc::new(policy.doc));
@@ -154,13 +158,13 @@ pub(super) async fn require_for_login(services: &Services, execution: &Execution
     let protections = find(services, execution, purpose, &policies, reach, at).await?;
     let Some(obstacle) = obstacles(purpose, &protections).into_iter().next() else { return Ok(()) };
     if !execution.is_under_way_elsewhere() {
-        // It has reached none of its hosts, so they must not count as used by its run.
+        // The execution has reached none of its hosts, so they must not count as used by its run.
         let forget = update(services, execution.id, |stored, _| {
             Ok(stored.attempt == execution.attempt && stored.hosts.take().is_some())
         });
         forget.await?;
     }
-    // The next run can wait instead.
+    // Refreshes the cache, so that the next run sees the policy in time, and waits instead of failing.
     services.catalog.forget::<Policy>();
     Err(DomainError::Invalid(obstacle.refusal()))
 }

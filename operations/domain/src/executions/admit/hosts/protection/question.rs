@@ -37,7 +37,7 @@ pub(super) async fn add(services: &Services, admitted: &mut AdmittedExecution, m
     lacking.hosts.extend(Box::pin(foresight::protected_hosts(services, &run, root, &lacking.policy)).await?);
     let approval = prepare(services, &admitted.execution, None, admitted.snapshots.first_chunk().cloned(), lacking);
     let approval = approval.await?;
-    // A run with a coverage withdraws its open questions when it ends.
+    // A run withdraws its open questions when it ends, but only if it has a coverage.
     admitted.execution.coverage.get_or_insert_default();
     awaited_approvals::add(services, admitted, approval)
 }
@@ -49,7 +49,7 @@ async fn prepare(
     snapshots: Option<[Arc<model::ResourceSnapshot>; 2]>,
     Obstacle { policy, hosts, .. }: Obstacle,
 ) -> Result<AdmittedExecution> {
-    // An older node would start the work even after a rejection.
+    // All nodes must support these policies, because an older node would start the work even after a rejection.
     services.require(Feature::HOST_POLICIES).map_err(|error| {
         DomainError::Invalid(format!("Policy {} protects {}. {error}", policy.reference, list(&hosts)))
     })?;
@@ -79,7 +79,7 @@ async fn prepare(
 
 /// The next step of a stored execution that lacks a consent.
 pub(in crate::executions::admit) enum Next {
-    /// It has taken over a consent that its run had, and is judged again.
+    /// The execution has taken over a consent that its run already had, and must be judged again.
     Consent(StoredExecution),
     Wait(StoredExecution),
 }
@@ -110,7 +110,7 @@ pub(in crate::executions::admit) async fn ask(
             let task = execution.parent.map(|_| &execution.doc);
             let approval = prepare(services, root, task, None, lacking).await?;
             if task.is_some() {
-                // A run with a coverage withdraws its open questions when it ends.
+                // A run withdraws its open questions when it ends, but only if it has a coverage.
                 update(services, root.id, |root, _| Ok(add_coverage(root))).await?;
             }
             let stored = submit(services, vec![approval], Batch::new()).await?.pop();
@@ -127,14 +127,14 @@ pub(in crate::executions::admit) async fn ask(
     Err(DomainError::Superseded(format!("{} has just been given", approval.id)))
 }
 
-/// Returns `false` if the execution has one already.
+/// Gives the execution an empty coverage. Returns `false` if it already has a coverage.
 pub(in crate::executions::admit) fn add_coverage(execution: &mut Execution) -> bool {
     let is_new = execution.coverage.is_none();
     execution.coverage.get_or_insert_default();
     is_new
 }
 
-/// With the consents, the task also asks again if what they cover has changed.
+/// Copies consents of the run to a task. From then on, the task asks again if anything that they cover has changed.
 async fn take_over(
     services: &Services,
     task: &StoredExecution,

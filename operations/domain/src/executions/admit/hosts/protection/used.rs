@@ -26,7 +26,8 @@ pub(super) async fn by_run(
     let root = run.root(cleanup);
     let policy = &protection.policy;
     let mut used = below(services, root, cleanup, policy, &protection.hosts).await?;
-    // A re-run may have other files, so the work of the runs that it continues counts only if it could repeat that work.
+    // A re-run may run other code than the runs that it continues. A host that those runs have used therefore counts
+    // only if the policy would let the re-run use it too.
     let mut wanted = &protection.hosts - &used;
     if policy.is_approval() {
         wanted.retain(|name| run::given(root, policy).any(|given| given.hosts.contains(name)));
@@ -55,7 +56,7 @@ async fn below(
             search.examine(key, &host.name).await?;
         }
     }
-    // Executions don't record a bastion, but they record the hosts behind it.
+    // Executions don't record their bastion, so its uses are found through the hosts behind it.
     let behind = cleanup.hosts.iter().flat_map(|hosts| hosts.names());
     for name in behind.filter(|name| !wanted.contains(*name)) {
         let Some(missing) = wanted.difference(&search.used).next().cloned() else { break };
@@ -96,7 +97,8 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// A host that may have come from the datastore counts only if the run has an approval for it.
+    /// Adds the hosts that a task has used. A host whose name may have come from the datastore counts only if the run
+    /// has an approval for it.
     async fn add(&mut self, task: &Execution) -> Result<()> {
         let services = self.services;
         self.used.extend(Reach::certain(services, task).await?.hosts(services).await?.into_keys());

@@ -8,7 +8,8 @@ use crate::executions::admit::approval_policy::host_lines;
 use crate::executions::basis::protection::list;
 use crate::{Result, Services};
 
-/// `task` is the task that waits, if the run has started.
+/// Returns the lines about hosts for an approval's details. If the run has already started, `task` is the task that
+/// waits.
 pub(super) async fn lines(
     services: &Services,
     root: &Execution,
@@ -18,7 +19,7 @@ pub(super) async fn lines(
     let line = |label: &str, hosts: &BTreeSet<String>| format!("{label} ({}): {}", hosts.len(), list(hosts));
     let all = line("Protected hosts", asked);
     if let Some(task) = task {
-        // The hosts in the run's parameters don't say where this task goes.
+        // The hosts in the run's parameters are omitted, because this task may go to other hosts.
         return Ok(vec![all, format!("Waiting to start: {}", task.action)]);
     }
     let Some(starts) = first_hosts(services, root).await else {
@@ -28,7 +29,7 @@ pub(super) async fn lines(
     let label = if root.action_is_workflow {
         "Protected hosts that a later step or the cleanup may reach"
     } else {
-        // A bastion isn't among the hosts of an execution, but it is used again.
+        // A bastion isn't among the hosts of an execution. The re-run uses it again, so it isn't listed as done.
         others.retain(|name| root.selection.as_ref().is_some_and(|selection| selection.hosts.contains_key(name)));
         "Protected hosts that have already succeeded"
     };
@@ -42,7 +43,7 @@ pub(super) async fn lines(
 /// Returns the hosts on which a partial re-run starts; `None` for other runs, and if they aren't known.
 async fn first_hosts(services: &Services, root: &Execution) -> Option<BTreeSet<String>> {
     let hosts = if root.continued().is_some() {
-        // The question then lists all hosts, and the start of the re-run reports the fault.
+        // If the preview fails, the question lists all hosts. The re-run reports the error when it starts.
         let preview = services.workflows()?.preview_rerun(root).await.ok()?;
         preview.starts.into_iter().flat_map(|start| start.hosts).collect()
     } else {
