@@ -1,4 +1,4 @@
-//! Who decides the question of a policy on hosts, and what it tells them.
+//! The approvals that a policy on hosts requests: who decides them, and what they tell the approvers.
 
 use anyhow::{Context, Result};
 use reqwest::Method;
