@@ -138,7 +138,8 @@ impl Incident {
             Some(_) if is_latest && now.saturating_duration_since(self.reported_at) >= remind_every => Alert::Reminder,
             _ => return None,
         };
-        (self.problem, self.reported_at) = (self.problem.max(Some(problem)), now);
+        self.problem = self.problem.max(Some(problem));
+        self.reported_at = self.message_time(now);
         self.is_late_success_reported = false;
         Some(alert)
     }
@@ -176,6 +177,17 @@ mod tests {
             incident.on_calm(at(minute));
             assert_eq!(incident.problem, problem);
         }
+    }
+
+    #[test]
+    fn recovery_follows_its_failure_after_a_clock_was_ahead() {
+        let at = |second: i64| Timestamp::from_micros((100_000 + second) * 1_000_000);
+        let mut incident = Incident::new(Id::of_content(b""));
+        incident.on_problem(Problem::Failed, at(0), RETENTION, at(30));
+        assert!(incident.on_success(at(1)));
+        let failure = incident.message_time(at(2));
+        assert_eq!(incident.on_problem(Problem::Failed, at(2), RETENTION, at(2)), Some(Alert::First));
+        assert!(incident.message_time(at(3)) > failure);
     }
 
     #[test]
