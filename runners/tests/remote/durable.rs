@@ -157,6 +157,22 @@ fn supervisor(id: Id) -> String {
     text.split(' ').next().unwrap().to_owned()
 }
 
+#[tokio::test]
+async fn login_that_is_cut_off_while_the_host_checks_the_key_is_repeated() {
+    let directory = tempfile::tempdir().unwrap();
+    let cut = directory.path().join("cut");
+    let config = format!("AuthorizedKeysCommand /bin/sh {}\nAuthorizedKeysCommandUser root", cut.display());
+    let Some(host) = Host::with("", &config, "NOPASSWD: ALL").await else { return };
+    // The first login finds no file with keys, so sshd runs the command.
+    std::fs::rename(host.sshd.at("authorized"), host.sshd.at("withheld")).unwrap();
+    let script = format!("cd {} && mv withheld authorized && kill -s KILL $PPID", host.sshd.directory.path().display());
+    std::fs::write(cut, script).unwrap();
+    host.go();
+    let result = host.run(json!({})).await;
+    assert_eq!(result["stdout"], "before\nafter", "{result}");
+    assert_eq!(host.runs(), 1);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn late_go_of_a_frozen_node_starts_nothing() {
     let Some(host) = Host::new().await else { return };

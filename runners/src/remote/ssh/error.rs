@@ -23,6 +23,8 @@ pub enum ConnectError {
          later ban the node's address like this, for up to ten minutes (PerSourcePenalties)"
     )]
     Dropped,
+    #[error("The connection was lost during the login")]
+    CutOff,
     #[error("No connection within {} seconds", .0.as_secs())]
     TimedOut(Duration),
     #[error("{0}")]
@@ -65,7 +67,7 @@ impl ConnectError {
                     russh::Error::Disconnect | russh::Error::HUP | russh::Error::SendError | russh::Error::RecvError
                 )
             }
-            other => matches!(other, Self::Dropped | Self::Expelled),
+            other => matches!(other, Self::Dropped | Self::CutOff | Self::Expelled),
         }
     }
 

@@ -123,6 +123,9 @@ impl Handshaker {
             // The library reports the end of a session as a refusal. Only the session's task has the cause.
             Err(error) if handle.is_closed() => Err(match handle.await {
                 Err(ConnectError::Ssh(russh::Error::SshEncoding(_))) => ConnectError::Banner,
+                Err(cause) if cause.is_cut_off() && matches!(error, ConnectError::Refused { .. }) => {
+                    ConnectError::CutOff
+                }
                 _ => error,
             }),
             Err(error) => Err(error),
