@@ -4,6 +4,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use domain::Services;
@@ -17,6 +18,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::line_stream::LineStream;
+use crate::stop::{StopReason, StopReceiver};
 use crate::stored_log::StoredLog;
 
 /// Delay before output is stored, to collect more of it.
@@ -56,6 +58,8 @@ pub struct LiveOutput {
     waiting: Mutex<Option<Box<WaitingWriter>>>,
     /// The task that stores the output; aborted on drop.
     task: Mutex<JoinSet<LastOutput>>,
+    /// Set if the output goes to a [`StoredLog`], which must get all of it.
+    is_shared: AtomicBool,
 }
 
 /// Writer, the queue that wakes it, and where it reports the number of bytes that it has stored.
@@ -129,6 +133,7 @@ impl LiveOutput {
             stored: watch::channel(0).1,
             waiting: Mutex::default(),
             task: Mutex::default(),
+            is_shared: AtomicBool::new(false),
         }
     }
 
@@ -154,6 +159,7 @@ impl LiveOutput {
     fn write_to(&self, log: StoredLog) {
         if let Some(waiting) = self.waiting.lock().as_mut() {
             waiting.0.shared = Some(log);
+            self.is_shared.store(true, Ordering::Relaxed);
         }
     }
 
@@ -173,19 +179,25 @@ impl LiveOutput {
         let _ = wake.try_send(());
     }
 
-    /// Stores the remaining output, except for a short end, which it returns. Gives up with a warning after a timeout.
-    /// Output that follows is discarded.
-    pub async fn finish(&mut self) -> LastOutput {
+    /// Stores the remaining output, except for a short end, which it returns. Output that follows is discarded.
+    ///
+    /// Gives up with a warning after a timeout. A shared log instead waits for the store as long as the result does: until
+    /// the session is lost. The node that then takes over stores the rest.
+    pub async fn finish(&mut self, stop: &StopReceiver) -> LastOutput {
         self.pending.lock().add_tails();
         self.wake = None;
         if self.pending.lock().streamed == 0 {
             return LastOutput::default();
         }
-        let Ok(ended) = timeout(FINAL_FLUSH_TIMEOUT, self.task.get_mut().join_next()).await else {
-            tracing::warn!("the last of the output could not be stored in time; it is in the result");
-            return LastOutput::default();
-        };
-        ended.and_then(Result::ok).unwrap_or_default()
+        loop {
+            if let Ok(ended) = timeout(FINAL_FLUSH_TIMEOUT, self.task.get_mut().join_next()).await {
+                return ended.and_then(Result::ok).unwrap_or_default();
+            }
+            if !*self.is_shared.get_mut() || stop.reason() == Some(StopReason::SessionLost) {
+                tracing::warn!("the last of the output could not be stored in time; it is in the result");
+                return LastOutput::default();
+            }
+        }
     }
 }
 
@@ -333,6 +345,25 @@ mod tests {
     use futures::FutureExt;
 
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn shared_log_outlasts_an_outage_of_the_store_unless_the_session_is_lost() {
+        let outage = FINAL_FLUSH_TIMEOUT * 6;
+        for (is_shared, reason, expected) in [
+            (true, StopReason::Shutdown, outage),
+            (true, StopReason::SessionLost, FINAL_FLUSH_TIMEOUT),
+            (false, StopReason::Shutdown, FINAL_FLUSH_TIMEOUT),
+        ] {
+            let mut live = LiveOutput { is_shared: is_shared.into(), ..LiveOutput::none() };
+            live.pending.lock().push(OutputType::Stdout, b"last line\n");
+            live.task.lock().spawn(tokio::time::sleep(outage).map(|()| LastOutput::default()));
+            let (stopper, stop) = StopReceiver::new();
+            stopper.stop(reason);
+            let began = Instant::now();
+            let _ = live.finish(&stop).await;
+            assert_eq!(began.elapsed().as_secs(), expected.as_secs(), "{is_shared}, {reason:?}");
+        }
+    }
 
     #[tokio::test]
     async fn an_action_waits_for_a_slow_store() {

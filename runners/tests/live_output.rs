@@ -5,6 +5,7 @@ use std::sync::Arc;
 use model::OutputType::{self, Stderr, Stdout};
 use model::Status;
 use runners::live_output::LiveOutput;
+use runners::stop::StopReceiver;
 use serde_json::json;
 use test_support::eventually;
 
@@ -20,7 +21,7 @@ async fn log_of(pieces: &[(OutputType, &str)]) -> String {
     for (kind, text) in pieces {
         live.push(*kind, text.as_bytes());
     }
-    live.finish().await.store(&bed.services).await;
+    live.finish(&StopReceiver::new().1).await.store(&bed.services).await;
     bed.output(execution.id).await
 }
 

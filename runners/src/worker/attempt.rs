@@ -428,7 +428,7 @@ pub(super) async fn attempt(
     if run.stop.handover().is_left() {
         return Ok(AttemptOutcome::new(Status::Running, Value::Null));
     }
-    *last_output = run.live.finish().await;
+    *last_output = run.live.finish(&run.stop).await;
     let ending = ended?;
     secrets.lock().extend(&plan.secrets_in_result(&ending.result));
     secrets.lock().extend(&http_credentials::in_response(&plan, claimed.behavior, &ending.result));
