@@ -10,6 +10,10 @@ pub enum Safeguard {
     DerivedIds,
     /// A node stops using its leases before another node may have them.
     LeaseMargin,
+    /// A durable script starts only after a rename on its host, which tells a node that takes over not to start it again.
+    StartRename,
+    /// An execution keeps the locks of its hosts for as long as it runs.
+    LastingLocks,
 }
 
 impl Safeguard {
@@ -26,6 +30,8 @@ impl Safeguard {
             Self::Fence => "fence",
             Self::DerivedIds => "derived-ids",
             Self::LeaseMargin => "lease-margin",
+            Self::StartRename => "start-rename",
+            Self::LastingLocks => "lasting-locks",
         };
         OFF.split(',').all(|off| off != name)
     }

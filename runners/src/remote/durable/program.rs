@@ -4,6 +4,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use bytes::Bytes;
+use model::Safeguard;
 
 use super::output::END_BYTES;
 use super::started::StartedScript;
@@ -19,6 +20,8 @@ pub const PARENTS: [&str; 3] = ["/var/tmp", "/tmp", IN_MEMORY];
 
 /// Size of the blocks of `ulimit -f`. Shells that count twice as much keep more than is needed.
 const BLOCK_BYTES: u64 = 512;
+/// The line of `launch.sh` that is [`Safeguard::StartRename`].
+const START_RENAME: &str = r#"mv "$s_dir/ready" "$s_dir/running" || exit"#;
 
 pub struct Program {
     /// Begins each [message](super::messages).
@@ -95,6 +98,7 @@ impl Program {
         let common = [("s_mark", mark.clone()), ("s_cleanup", task.removal())];
         let assignments = common.iter().chain(variables).map(|(name, value)| format!("{name}={}", quote(value)));
         let code = include_str!("common.sh").lines().chain(code.lines()).map(str::trim);
+        let code = code.filter(|line| Safeguard::StartRename.is_on() || *line != START_RENAME);
         let code = code.filter(|line| !line.is_empty() && !line.starts_with('#')).map(str::to_owned);
         let text = Vec::from_iter(assignments.chain(code)).join("\n");
         // In braces, a program that is cut off is a syntax error, and no part of it runs.

@@ -6,11 +6,13 @@ use std::sync::Arc;
 use bus::{Change, Event, Queue};
 use futures::future::BoxFuture;
 use model::{
-    Execution, GrantedPermit, Id, OutputChunk, Permit, ResultValue, Status, Timestamp, UnconfirmedWork, Versioned,
+    Execution, GrantedPermit, Id, OutputChunk, Permit, ResultValue, Safeguard, Status, Timestamp, UnconfirmedWork,
+    Versioned,
 };
 use serde_json::{Value, json};
 use store::{Batch, StoreError, StoreExt};
 
+use super::hosts::LOCK_KEY_PREFIX;
 use super::{large, results};
 use crate::executions::StoredExecution;
 use crate::{DomainError, Result, Services};
@@ -124,6 +126,10 @@ async fn write(
         released.append(&mut execution.doc.waits_for);
         released
             .extend(held.iter().filter(|permit| !execution.permits.contains(permit)).map(|permit| permit.key.clone()));
+    }
+    if !Safeguard::LastingLocks.is_on() && execution.status == Status::Running {
+        let locks = execution.doc.permits.extract_if(.., |permit| permit.key.starts_with(LOCK_KEY_PREFIX));
+        released.extend(locks.map(|permit| permit.key));
     }
     let mut batch = Batch::new();
     batch.update(&execution);
