@@ -171,7 +171,7 @@ jepsen-quick: ## Cause most kinds of fault once in a cluster that clients use, a
 	@scripts/deps.sh test
 	@SEED=$(SEED) scripts/jepsen.sh quick
 
-jepsen: ## Faults by chance for 55 minutes, with a backlog, a cold start, each coordinator, and builds that must fail (FORMER=COMMIT to upgrade)
+jepsen: ## Faults by chance for about an hour, with a backlog, a cold start, restores, each coordinator, and builds that must fail (FORMER=COMMIT to upgrade)
 	@scripts/deps.sh jepsen
 	@SEED=$(SEED) FORMER=$(FORMER) scripts/jepsen.sh full
 

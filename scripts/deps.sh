@@ -53,9 +53,8 @@ if [ "$what" = test ]; then
     for program in zsh fish tcsh groff:groff-base openssl pkill:procps busybox:busybox-static; do
         command -v "${program%:*}" >/dev/null || packages+=("${program#*:}")
     done
-    # SSH servers for the tests of the remote runners.
+    # A second SSH server for the tests of the remote runners.
     [ -x /usr/sbin/dropbear ] || packages+=(dropbear-bin)
-    [ -x /usr/sbin/sshd ] || packages+=(openssh-server)
     command -v ssh >/dev/null || packages+=(openssh-client)
     # The interpreter of Ansible's modules and of the usages' nodes, which must be one that every user can run.
     /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3 python3-venv)
@@ -130,6 +129,8 @@ if [[ $what =~ ^(jepsen|test)$ ]]; then
     command -v strace >/dev/null || packages+=(strace)
     command -v vde_switch >/dev/null || packages+=(vde-switch)
     command -v wirefilter >/dev/null || packages+=(vde-wirefilter)
+    # The hosts on which scripts run.
+    [ -x /usr/sbin/sshd ] || packages+=(openssh-server)
     # The alerting rules and the queries of the dashboard.
     command -v prometheus >/dev/null || packages+=(prometheus)
 fi

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Runs the fault lab. SEED repeats a run.
 #
-# `jepsen.sh quick` runs the tests that cause each kind of fault once. `jepsen.sh full` (55 minutes) and
+# `jepsen.sh quick` runs the tests that cause each kind of fault once. `jepsen.sh full` (about an hour) and
 # `jepsen.sh soak HOURS` use release builds, and write histories, reports and the table of results to target/jepsen. If
 # FORMER names a commit, their nodes begin with it and are upgraded. PREBUILT=1 uses the programs that are in
 # `current/` and `weakened/` of Cargo's target directory.
 #
-# `jepsen.sh full PART...` runs only some of healthy, backlog, cold-start, faults and prove.
+# `jepsen.sh full PART...` runs only some of healthy, backlog, cold-start, restore, faults and prove.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/cargo.sh
@@ -15,7 +15,7 @@ current=$CARGO_TARGET_DIR/current
 weakened=$CARGO_TARGET_DIR/weakened
 former=$CARGO_TARGET_DIR/former
 options=(${SEED:+--seed "$SEED"} ${FORMER:+--former-bin-dir "$former"})
-rounds=(healthy backlog cold-start faults)
+rounds=(healthy backlog cold-start restore faults)
 
 lab() { "$current/squall-jepsen" "$@"; }
 
@@ -29,6 +29,10 @@ run_part() {
             --nemeses power-off,lose-majority,rabbitmq,postgresql-failover,lose-host
         ;;
     cold-start) lab run --nemeses cold-start --minutes 1 ${SEED:+--seed $((SEED + 2000000))} ;;
+    # A round restores only its last backup, so these are short.
+    restore)
+        lab run --nemeses restore,request-restart-all --minutes 2 --round-minutes 1 ${SEED:+--seed $((SEED + 3000000))}
+        ;;
     faults) lab run --coordinators raft,redis,zookeeper "${options[@]}" ;;
     prove) lab prove --bin-dir "$weakened" ;;
     esac

@@ -27,6 +27,9 @@ pub enum Command {
         /// Directory of a `squall` with the cargo feature `weakened`.
         #[arg(long)]
         bin_dir: PathBuf,
+        /// Run only the proofs with these workloads. All run by default.
+        #[arg(long, value_enum, value_delimiter = ',')]
+        workloads: Vec<WorkloadKind>,
     },
     /// Check a recorded history again.
     Check {

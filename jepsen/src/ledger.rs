@@ -5,6 +5,7 @@
 //! their clocks differ.
 
 use std::fs;
+use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
@@ -44,6 +45,13 @@ impl Ledger {
     pub fn command(&self, event: &str, subject: &str) -> String {
         let path = self.path.display();
         format!("read up idle </proc/uptime; echo \"{event} {subject} $up\" >>{path}")
+    }
+
+    /// Records an event that the lab itself has caused.
+    pub fn append(&self, event: &str, subject: &str) -> Result<()> {
+        let at = now()?;
+        let line = format!("{event} {subject} {}.{:02}\n", at / 100, at % 100);
+        Ok(fs::File::options().append(true).open(&self.path)?.write_all(line.as_bytes())?)
     }
 
     pub fn entries(&self) -> Result<Vec<Entry>> {

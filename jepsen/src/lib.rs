@@ -21,4 +21,5 @@ pub mod stalls;
 mod stats;
 pub mod summary;
 pub mod test_cluster;
+pub mod tested_build;
 pub mod workload;

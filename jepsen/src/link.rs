@@ -2,6 +2,7 @@
 //!
 //! Nodes in namespaces and booted hosts both have one, so the faults of the network are the same for both.
 
+use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::Command;
 
@@ -33,6 +34,33 @@ pub fn ip(arguments: &str) -> Result<String> {
 }
 
 impl Link {
+    /// Creates the namespace, and connects it to the bridge.
+    pub fn create_namespace(&self) -> Result<()> {
+        let Self { namespace, address, uplink, bridge } = self;
+        // With the same hardware address after a reboot, the others needn't look it up again.
+        let [a, b, c, d] = address.parse::<Ipv4Addr>()?.octets();
+        let hardware = format!("02:01:{a:02x}:{b:02x}:{c:02x}:{d:02x}");
+        ip(&format!("netns add {namespace}"))?;
+        ip(&format!("link add {uplink} type veth peer name eth0 address {hardware} netns {namespace}"))?;
+        ip(&format!("link set {uplink} master {bridge} up"))?;
+        ip(&format!("-n {namespace} link set lo up"))?;
+        ip(&format!("-n {namespace} addr add {address}/24 dev eth0"))?;
+        ip(&format!("-n {namespace} link set eth0 up")).map(drop)
+    }
+
+    /// Removes the namespace, with all that runs in it.
+    pub fn remove_namespace(&self) {
+        self.power_off();
+        // Open sockets would keep the namespace and its cable for a while. Either may be gone already.
+        let _ = ip(&format!("link del {}", self.uplink));
+        let _ = ip(&format!("netns del {}", self.namespace));
+    }
+
+    /// Pulls the cable.
+    pub fn unplug(&self) -> Result<()> {
+        ip(&format!("link set {} down", self.uplink)).map(drop)
+    }
+
     /// Returns a command that runs in the node's namespace.
     pub fn command(&self, program: &Path) -> Command {
         let mut command = Command::new("ip");
@@ -127,7 +155,7 @@ impl Link {
     }
 }
 
-fn signal_all(processes: &[Pid], signal: Signal) {
+pub fn signal_all(processes: &[Pid], signal: Signal) {
     for pid in processes {
         // The process may have ended.
         let _ = kill(*pid, signal);

@@ -33,7 +33,7 @@ async fn execute(command: Command) -> Result<usize> {
     Ok(match command {
         Command::Run(options) => rounds::run(&options).await?,
         Command::Replay(options) => replay::run(options).await?,
-        Command::Prove { bin_dir } => prove::run(&bin_dir).await?,
+        Command::Prove { bin_dir, workloads } => prove::run(&bin_dir, &workloads).await?,
         Command::Check { history } => {
             let text = std::fs::read(&history).with_context(|| format!("can't read {}", history.display()))?;
             let run: RunRecord = serde_json::from_slice(&text)?;

@@ -3,13 +3,15 @@
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use jepsen::installation::namespaces::Namespaces;
 use jepsen::monitoring::Monitoring;
 use jepsen::nemesis::Nemesis;
 use jepsen::run::{RunOptions, Schedule, run as run_round};
 use jepsen::test_cluster::TestClusterOptions;
 use jepsen::workload::WorkloadKind;
+
+use crate::arguments::names;
 
 /// Time in which faults happen in one round, and number of rounds in which the violation must appear.
 const ROUND_TIME: Duration = Duration::from_secs(120);
@@ -24,7 +26,7 @@ struct Proof {
     guarantee: &'static str,
 }
 
-const PROOFS: [Proof; 4] = [
+const PROOFS: [Proof; 6] = [
     Proof {
         safeguards: "derived-ids",
         workload: WorkloadKind::Timers,
@@ -50,12 +52,27 @@ const PROOFS: [Proof; 4] = [
         nemesis: Nemesis::PartitionNode,
         guarantee: "sensor-events-have-one-sender",
     },
+    Proof {
+        safeguards: "start-rename",
+        workload: WorkloadKind::Fleet,
+        nemesis: Nemesis::Kill,
+        guarantee: "scripts-run-once",
+    },
+    Proof {
+        safeguards: "lasting-locks",
+        workload: WorkloadKind::Fleet,
+        nemesis: Nemesis::DropConnections,
+        guarantee: "hosts-change-one-at-a-time",
+    },
 ];
 
-/// Returns the number of proofs in which no checker noticed what was missing.
-pub async fn run(bin_dir: &Path) -> Result<usize> {
+/// Returns the number of proofs in which no checker noticed what was missing. Without `workloads`, all proofs run.
+pub async fn run(bin_dir: &Path, workloads: &[WorkloadKind]) -> Result<usize> {
+    for workload in workloads {
+        ensure!(PROOFS.iter().any(|proof| proof.workload == *workload), "{} has no proof", names(&[*workload]));
+    }
     let mut unnoticed = 0;
-    for proof in &PROOFS {
+    for proof in PROOFS.iter().filter(|proof| workloads.is_empty() || workloads.contains(&proof.workload)) {
         if !is_noticed(proof, bin_dir).await? {
             println!("NOT NOTICED: nothing violated {} without {}\n", proof.guarantee, proof.safeguards);
             unnoticed += 1;

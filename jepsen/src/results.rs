@@ -4,13 +4,13 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use model::{Clock, SystemClock};
 use serde::{Deserialize, Serialize};
 
 use crate::summary::Summary;
+use crate::tested_build::Build;
 
 /// One run for each line.
 const RESULTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/results.jsonl");
@@ -25,7 +25,8 @@ const TOTALS_HEADER: &str =
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Run {
     pub began: String,
-    pub commit: String,
+    #[serde(flatten)]
+    pub build: Build,
     pub hardware: String,
     pub command: String,
     pub summary: Summary,
@@ -33,9 +34,9 @@ pub struct Run {
 
 impl Run {
     /// Creates an empty run that begins now on this machine.
-    pub fn begin(command: String) -> Self {
+    pub fn begin(command: String, build: Build) -> Self {
         let began = SystemClock.now().to_datetime().format("%Y-%m-%d %H:%M:%S").to_string();
-        Self { began, commit: commit(), hardware: hardware(), command, summary: Summary::default() }
+        Self { began, build, hardware: hardware(), command, summary: Summary::default() }
     }
 
     /// Writes the run to its file in the output directory, which runs can share. Later calls replace the file.
@@ -43,13 +44,6 @@ impl Run {
         let name = format!("run-{}-{}.json", self.began.replace([' ', ':'], "-"), std::process::id());
         Ok(fs::write(dir.join(name), serde_json::to_vec(self)?)?)
     }
-}
-
-/// Returns the short id of the commit that is checked out.
-fn commit() -> String {
-    let arguments = ["-C", env!("CARGO_MANIFEST_DIR"), "rev-parse", "--short", "HEAD"];
-    let output = Command::new("git").args(arguments).output().ok().filter(|output| output.status.success());
-    output.map_or_else(|| "unknown".to_owned(), |output| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
 fn hardware() -> String {
@@ -86,6 +80,8 @@ fn parse(text: &str) -> Result<Vec<Run>> {
 
 /// Adds runs to those in the repository, and writes them to the page.
 pub fn add(runs: Vec<Run>) -> Result<()> {
+    let is_releasable = runs.iter().all(|run| !run.build.is_development());
+    ensure!(is_releasable, "the page has only results of release builds; delete the runs of debug builds first");
     let mut all = parse(&fs::read_to_string(RESULTS)?).with_context(|| format!("{RESULTS} is damaged"))?;
     merge(&mut all, runs);
     let lines = all.iter().map(|run| Ok(serde_json::to_string(run)? + "\n")).collect::<Result<String>>()?;
@@ -112,15 +108,20 @@ fn with_results(page: &str, runs: &[Run]) -> Result<String> {
     Ok(format!("{before}{HEADING}\n{}", page_section(runs)))
 }
 
-/// Returns the totals and recovery times of the latest build, and the open violations of all runs.
+/// Returns the totals and recovery times of the latest build, the totals of each earlier build of its release, and the open
+/// violations of all runs.
 fn page_section(runs: &[Run]) -> String {
     let Some(last) = runs.last() else {
         return NO_RUNS.to_owned();
     };
     let all = totals(runs.iter());
-    let latest = totals(runs.iter().filter(|run| run.commit == last.commit));
+    let latest = totals_of(runs, &last.build);
+    let is_earlier = |build: &&Build| **build != last.build && build.is_of_same_release(&last.build);
+    let earlier = builds(runs).into_iter().filter(is_earlier);
+    let earlier: String =
+        earlier.map(|build| row(&format!("of the earlier build {build}"), &totals_of(runs, build))).collect();
     format!(
-        "Release build, on {}.\n\n{TOTALS_HEADER}{}\nOpen violations in all recorded runs: {}.\n\n\
+        "Release build, on {}.\n\n{TOTALS_HEADER}{}{earlier}\nOpen violations in all recorded runs: {}.\n\n\
          ### Recovery times\n\n{}",
         last.hardware,
         row("of the latest tested build", &latest),
@@ -131,22 +132,25 @@ fn page_section(runs: &[Run]) -> String {
 
 /// Returns the totals of runs that are sorted oldest first.
 pub fn to_markdown(runs: &[Run]) -> String {
-    let (Some(first), Some(last)) = (runs.first(), runs.last()) else {
+    if runs.is_empty() {
         return NO_RUNS.to_owned();
-    };
+    }
     let hardware: BTreeSet<&str> = runs.iter().map(|run| run.hardware.as_str()).collect();
     let all = totals(runs.iter());
     let timed = totals(runs.iter().filter(|run| !run.command.contains("--ignore-times")));
-    let latest = totals(runs.iter().filter(|run| run.commit == last.commit));
-    let rows = [row("all", &all), row("with latency checks", &timed), row(&format!("of `{}`", last.commit), &latest)];
-    format!(
-        "Release builds of commits from `{}` to `{}`, on {}.\n\n{TOTALS_HEADER}{}\n{}",
-        first.commit,
-        last.commit,
-        hardware.into_iter().collect::<Vec<_>>().join("; "),
-        rows.concat(),
-        all.to_markdown()
-    )
+    let mut rows = vec![row("all", &all), row("with latency checks", &timed)];
+    rows.extend(builds(runs).into_iter().map(|build| row(&format!("of the build {build}"), &totals_of(runs, build))));
+    format!("On {}.\n\n{TOTALS_HEADER}{}\n{}", Vec::from_iter(hardware).join("; "), rows.concat(), all.to_markdown())
+}
+
+/// Returns the builds that the runs have tested, beginning with that of the last run.
+fn builds(runs: &[Run]) -> Vec<&Build> {
+    let mut seen = BTreeSet::new();
+    runs.iter().rev().map(|run| &run.build).filter(|build| seen.insert(*build)).collect()
+}
+
+fn totals_of(runs: &[Run], build: &Build) -> Summary {
+    totals(runs.iter().filter(|run| run.build == *build))
 }
 
 fn totals<'a>(runs: impl Iterator<Item = &'a Run>) -> Summary {
@@ -165,11 +169,21 @@ fn row(name: &str, summary: &Summary) -> String {
 mod tests {
     use super::*;
 
+    fn build(release: &str, commit: &str, checksum: &str) -> Build {
+        Build { commit: commit.to_owned(), release: Some(release.to_owned()), checksum: Some(checksum.to_owned()) }
+    }
+
     fn run(began: &str) -> Run {
         let mut summary = Summary::default();
         (summary.rounds, summary.seconds) = (2, 5_400);
         let text = |text: &str| text.to_owned();
-        Run { began: text(began), commit: text("abc"), hardware: text("2 cores"), command: text("run"), summary }
+        Run {
+            began: text(began),
+            build: build("1.0.0", "abc", "1"),
+            hardware: text("2 cores"),
+            command: text("run"),
+            summary,
+        }
     }
 
     #[test]
@@ -178,6 +192,21 @@ mod tests {
         assert!(page.starts_with("# Page\n\n### Totals\n\nRelease build, on 2 cores."), "{page}");
         assert!(page.contains("| of the latest tested build | 3.0 | 4 | 0 | 0 | 0 |\n"), "{page}");
         assert!(!page.contains("stale"), "{page}");
+    }
+
+    #[test]
+    fn earlier_builds_of_the_release_are_reported_apart() {
+        let section = page_section(&[
+            Run { build: build("0.9.0", "old", "0"), ..run("1") },
+            run("2"),
+            Run { build: build("1.0.0", "abc", "2"), ..run("3") },
+            run("4"),
+            Run { build: build("1.0.0", "def", "3"), ..run("5") },
+        ]);
+        let rows = "| of the latest tested build | 1.5 | 2 | 0 | 0 | 0 |\n\
+                    | of the earlier build `abc` (1) | 3.0 | 4 | 0 | 0 | 0 |\n\
+                    | of the earlier build `abc` (2) | 1.5 | 2 | 0 | 0 | 0 |\n\n";
+        assert!(section.contains(rows), "{section}");
     }
 
     #[test]
@@ -190,21 +219,21 @@ mod tests {
     }
 
     #[test]
-    fn timed_runs_and_latest_commit_have_their_own_totals() {
+    fn timed_runs_and_each_build_have_their_own_totals() {
         let untimed = Run { command: "run --ignore-times".to_owned(), ..run("2") };
-        let latest = Run { commit: "def".to_owned(), ..run("3") };
+        let latest = Run { build: build("1.0.0", "def", "2"), ..run("3") };
         let text = to_markdown(&[run("1"), untimed, latest]);
-        assert!(text.contains("from `abc` to `def`, on 2 cores.\n"), "{text}");
+        assert!(text.contains("| of the build `abc` (1) | 3.0 | 4 |"), "{text}");
         assert!(text.contains("| with latency checks | 3.0 | 4 |"), "{text}");
-        assert!(text.contains("| of `def` | 1.5 | 2 |"), "{text}");
+        assert!(text.contains("| of the build `def` (2) | 1.5 | 2 |"), "{text}");
     }
 
     #[test]
     fn run_is_added_once_and_replaced_if_it_has_continued() {
-        let mut known = vec![Run { commit: "edited".to_owned(), ..run("2") }];
+        let mut known = vec![Run { build: build("1.0.0", "edited", "1"), ..run("2") }];
         let mut longer = run("2");
         merge(&mut known, vec![run("1"), longer.clone()]);
-        let commits: Vec<&str> = known.iter().map(|run| run.commit.as_str()).collect();
+        let commits: Vec<&str> = known.iter().map(|run| run.build.commit.as_str()).collect();
         assert_eq!(commits, ["abc", "edited"]);
         longer.summary.rounds = 3;
         merge(&mut known, vec![longer.clone()]);

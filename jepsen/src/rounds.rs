@@ -20,6 +20,7 @@ use jepsen::results::Run;
 use jepsen::run::{RunOptions, Schedule, run as run_round};
 use jepsen::summary::Summary;
 use jepsen::test_cluster::{Backend, TestClusterOptions};
+use jepsen::tested_build::Build;
 use jepsen::workload::WorkloadKind;
 use tokio::task::block_in_place;
 
@@ -38,7 +39,10 @@ fn default_workloads(arguments: &RunArguments) -> Vec<WorkloadKind> {
         ) || arguments.former_bin_dir.is_none()
     };
     let is_useful = |kind: &WorkloadKind| *kind != WorkloadKind::Floods || arguments.slots.is_some();
-    WorkloadKind::value_variants().iter().copied().filter(is_safe).filter(is_useful).collect()
+    // Up to 0.5.0, scripts end with their node, and runs have no table. Booted hosts have no SSH hosts beside them.
+    let has_fleet = arguments.former_bin_dir.is_none() && arguments.on == Place::Namespaces;
+    let is_possible = |kind: &WorkloadKind| *kind != WorkloadKind::Fleet || has_fleet;
+    WorkloadKind::value_variants().iter().copied().filter(is_safe).filter(is_useful).filter(is_possible).collect()
 }
 
 /// Returns the faults of a round. An upgrade has by default only those that former releases withstand.
@@ -67,7 +71,12 @@ pub fn options(arguments: &RunArguments, seed: u64, schedule: Schedule) -> RunOp
 /// Returns the number of violations in all rounds, and of rounds that failed. A failed round doesn't end a long run.
 pub async fn run(arguments: &RunArguments) -> Result<usize> {
     let first_seed = arguments.seed.unwrap_or_else(|| u64::from(rand::random::<u32>()));
-    let mut run = Run::begin(command(arguments, first_seed, arguments.minutes, &arguments.coordinators));
+    let program = match arguments.on {
+        Place::Namespaces => bin_dir(arguments)?.join("squall"),
+        Place::Hosts => Hosts::program().await?,
+    };
+    let build = block_in_place(|| Build::of(&program))?;
+    let mut run = Run::begin(command(arguments, first_seed, arguments.minutes, &arguments.coordinators), build);
     fs::create_dir_all(&arguments.out)?;
     let summary = arguments.out.join("summary.md");
     let rounds = arguments.minutes.div_ceil(arguments.round_minutes);

@@ -14,12 +14,15 @@ use serde::{Deserialize, Serialize};
 use tokio::task::block_in_place;
 
 use crate::checker::alerts::AlertsRecord;
+use crate::checker::restarts::Absence;
+use crate::checker::restores::RestoreRecord;
 use crate::checker::undone::AbandonedExecution;
-use crate::checker::{Record, Violation, alerts, availability, survival};
+use crate::checker::{Record, Violation, alerts, availability, restarts, restores, survival};
 use crate::history::{Micros, RunClock};
 use crate::installation::{Installation, NodePlace, becomes_ready};
 use crate::monitoring::{Monitoring, Prometheus, abandoned_since, record_alerts};
-use crate::nemesis::{FaultRecord, Nemesis, Target};
+use crate::nemesis::restore::restore;
+use crate::nemesis::{Fault, FaultRecord, Nemesis, Target};
 use crate::plan::{PlannedFault, Strike};
 use crate::stalls::{Stall, StallObserver};
 use crate::workload::{Results, RunContext, RunningWorkloads, WorkloadKind};
@@ -75,6 +78,11 @@ pub struct RunRecord {
     /// `None` if the run had no monitoring.
     #[serde(default)]
     pub alerts: Option<AlertsRecord>,
+    #[serde(default)]
+    pub absences: Vec<Absence>,
+    /// `None` if the run took no backup.
+    #[serde(default)]
+    pub restore: Option<RestoreRecord>,
     /// Reasons why something is missing here, such as a fault that couldn't be caused.
     pub problems: Vec<String>,
     pub stalls: Vec<Stall>,
@@ -99,6 +107,8 @@ impl RunRecord {
         violations.extend(self.records.iter().flat_map(Record::check));
         violations.extend(availability::check(&self.faults, &self.records, &self.stalls, ignore_times));
         violations.extend(alerts::check(self, ignore_times));
+        violations.extend(restarts::check(&self.faults, &self.absences));
+        violations.extend(self.restore.iter().flat_map(restores::check));
         if !ignore_times {
             violations.extend(survival::check(self));
         }
@@ -111,6 +121,9 @@ pub async fn run(installation: &mut dyn Installation, options: &RunOptions) -> R
     let bases: Vec<String> = installation.nodes().into_iter().map(|node| node.base).collect();
     let is_monitored = options.monitoring != Monitoring::Off;
     let prometheus = is_monitored.then(|| block_in_place(|| Prometheus::start(&bases))).transpose()?;
+    if options.workloads.contains(&WorkloadKind::Fleet) {
+        installation.start_ssh_hosts().await?;
+    }
     let context = connect(installation, options.seed).await?;
     let (clock, api) = (context.clock, context.api.clone());
     let stalls = StallObserver::start(clock);
@@ -148,11 +161,16 @@ pub async fn run(installation: &mut dyn Installation, options: &RunOptions) -> R
         None
     });
     let stalls = block_in_place(|| stalls.stop());
+    let restore = restore_last_backup(installation, &faults, clock).await.unwrap_or_else(|error| {
+        problems.push(format!("the restore can't be completed: {error:#}"));
+        None
+    });
     let logs = installation.logs().await.unwrap_or_else(|error| {
         problems.push(format!("the nodes' logs can't be read: {error:#}"));
         Vec::new()
     });
     let panics = logs.iter().flat_map(|(node, log)| panics(node, log)).collect();
+    let absences = logs.iter().flat_map(|(node, log)| restarts::absences(node, log)).collect();
     print_step(clock, "check the history");
     Ok(RunRecord {
         seed: options.seed,
@@ -163,12 +181,29 @@ pub async fn run(installation: &mut dyn Installation, options: &RunOptions) -> R
         records,
         abandoned,
         alerts,
+        absences,
+        restore,
         problems,
         stalls,
         panics,
         logs,
         metrics,
     })
+}
+
+/// Restores the run's last backup, if it has taken any and has lost no node.
+async fn restore_last_backup(
+    installation: &mut dyn Installation,
+    faults: &[FaultRecord],
+    clock: RunClock,
+) -> Result<Option<RestoreRecord>> {
+    if !is_whole(faults) || !faults.iter().any(|record| matches!(record.fault, Fault::Backup { .. })) {
+        return Ok(None);
+    }
+    print_step(clock, "restore the last backup");
+    let record = restore(installation, clock).await?;
+    print_step(clock, format_args!("the restore had paused {} workflows", record.paused.len()));
+    Ok(Some(record))
 }
 
 /// Prints what the run does now, with the time since its start.
@@ -192,7 +227,8 @@ async fn connect(installation: &dyn Installation, seed: u64) -> Result<RunContex
     })
     .await;
     let nodes = installation.nodes().iter().map(|node| api.at(&node.base)).collect();
-    Ok(RunContext::new(api, nodes, installation.shared(), seed))
+    let ssh_hosts = installation.ssh_hosts().map(|started| started.hosts.clone()).unwrap_or_default();
+    Ok(RunContext { ssh_hosts, ..RunContext::new(api, nodes, installation.shared(), seed) })
 }
 
 /// Causes faults until the time is over, a node is lost, or a fault can't be caused.

@@ -1,6 +1,7 @@
 //! Each kind of fault strikes once while clients work, and no guarantee is violated. `squall-jepsen run` does the same by
 //! chance and for longer, and also judges times, for which tests on busy machines are too slow. Rolling restarts are in
-//! `cluster_members.rs`, and the faults that need standbys of PostgreSQL are left to `squall-jepsen run`.
+//! `cluster_members.rs`, and slow procedures in `operators/under_load.rs`. The faults that need standbys of PostgreSQL are
+//! left to `squall-jepsen run`.
 //!
 //! `SQUALL_TEST_SEED` replays the random choices of a run.
 
@@ -15,11 +16,11 @@ use jepsen::monitoring::{Monitoring, Prometheus};
 use jepsen::nemesis::Nemesis;
 use jepsen::report;
 use jepsen::run::{RunOptions, Schedule, run};
-use jepsen::test_cluster::{Backend, TestClusterOptions};
+use jepsen::test_cluster::{Backend, SshHosts, TestClusterOptions};
 use jepsen::workload::WorkloadKind;
 
 /// Runs all workloads but two: floods need few slots, and rollouts have a round of their own.
-async fn nothing_is_violated(test: &str, options: TestClusterOptions, nemeses: &[&[Nemesis]]) -> Result<()> {
+pub async fn nothing_is_violated(test: &str, options: TestClusterOptions, nemeses: &[&[Nemesis]]) -> Result<()> {
     let mut workloads = WorkloadKind::value_variants().to_vec();
     workloads.retain(|kind| !matches!(kind, WorkloadKind::Floods | WorkloadKind::Rollouts));
     run_round(test, options, workloads, nemeses).await
@@ -31,6 +32,10 @@ async fn run_round(
     workloads: Vec<WorkloadKind>,
     nemeses: &[&[Nemesis]],
 ) -> Result<()> {
+    if workloads.contains(&WorkloadKind::Fleet) && !SshHosts::is_installed() {
+        reference::skip(reference::Missing::Program("sshd"));
+        return Ok(());
+    }
     let Some(mut installation) = Namespaces::start(options, None).await? else { return Ok(()) };
     let options = RunOptions {
         seed: seed(),
@@ -65,17 +70,19 @@ async fn faults_of_nodes_and_networks() -> Result<()> {
         ..TestClusterOptions::default()
     };
     // Times aren't judged here, so a fault of the network and one of a machine can strike together.
-    let nemeses: [&[Nemesis]; 13] = [
+    let nemeses: [&[Nemesis]; 15] = [
         &[Nemesis::PowerOff],
         &[Nemesis::Kill],
         &[Nemesis::Pause],
         &[Nemesis::PartitionNode],
-        &[Nemesis::PartitionRing],
+        &[Nemesis::PartitionRing, Nemesis::RebootHost],
+        &[Nemesis::PartitionHosts, Nemesis::DropConnections],
         &[Nemesis::PartitionOneWay, Nemesis::Clock],
         &[Nemesis::Loss, Nemesis::SlowDisk],
         &[Nemesis::Delay, Nemesis::FullDisk],
         &[Nemesis::Rejoin],
         &[Nemesis::Drain],
+        &[Nemesis::RequestRestart],
         &[Nemesis::LoseMajority],
         &[Nemesis::PauseAll],
         &[Nemesis::PowerOffAll],

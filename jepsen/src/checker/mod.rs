@@ -5,13 +5,17 @@
 pub mod alerts;
 pub mod availability;
 pub mod executions;
+pub mod fleet;
 pub mod host_locks;
+pub mod incidents;
 pub mod leases;
 mod linearizability;
 pub mod oversized;
 pub mod packs;
 pub mod policies;
 pub mod registers;
+pub mod restarts;
+pub mod restores;
 pub mod rollouts;
 pub mod rules;
 pub mod sensors;
@@ -58,9 +62,11 @@ pub enum Record {
     Sensors(sensors::SensorsRecord),
     Packs(packs::PacksRecord),
     Rollouts(rollouts::RolloutsRecord),
+    Fleet(fleet::FleetRecord),
     Leases(leases::LeasesRecord),
     Oversized(oversized::OversizedRecord),
     Floods(executions::RequestedExecutions),
+    Alerts(incidents::IncidentsRecord),
 }
 
 impl Record {
@@ -77,9 +83,11 @@ impl Record {
             Self::Sensors(_) => "sensors",
             Self::Packs(_) => "packs",
             Self::Rollouts(_) => "rollouts",
+            Self::Fleet(_) => "fleet",
             Self::Leases(_) => "leases",
             Self::Oversized(_) => "oversized",
             Self::Floods(_) => "floods",
+            Self::Alerts(_) => "alerts",
         }
     }
 
@@ -96,9 +104,11 @@ impl Record {
             Self::Sensors(record) => sensors::check(record),
             Self::Packs(record) => packs::check(record),
             Self::Rollouts(record) => rollouts::check(record),
+            Self::Fleet(record) => fleet::check(record),
             Self::Leases(record) => leases::check(record),
             Self::Oversized(record) => oversized::check(record),
             Self::Floods(record) => record.check(),
+            Self::Alerts(record) => incidents::check(record),
         };
         if !self.has_results() {
             let summary = format!("the workload {} recorded nothing that could be checked", self.name());
@@ -121,7 +131,9 @@ impl Record {
             Self::Sensors(record) => !record.entries.is_empty() && !record.events.is_empty(),
             Self::Packs(record) => !record.nodes.is_empty(),
             Self::Rollouts(record) => !record.tasks.is_empty() && record.deployments.version > Some(0),
+            Self::Fleet(record) => fleet::has_results(record),
             Self::Leases(record) => leases::has_results(record),
+            Self::Alerts(record) => record.is_mixed(),
             Self::HostLocks(record) | Self::Floods(record) => {
                 !record.executions.is_empty() && !record.entries.is_empty()
             }
@@ -137,9 +149,11 @@ impl Record {
             }
             Self::Rules(record) => record.events.iter().map(Operation::sample).collect(),
             Self::Storms(record) => record.sent.iter().map(Operation::sample).collect(),
+            Self::Alerts(record) => record.events.iter().map(Operation::sample).collect(),
             Self::Policies(record) => record.requested.samples(),
             Self::Workflows(record) => record.requested.samples(),
             Self::Rollouts(record) => record.requested.samples(),
+            Self::Fleet(record) => record.requested.samples(),
             Self::Registers(record) => record.calls.iter().map(Operation::sample).collect(),
             Self::Oversized(record) => record.calls.iter().map(Operation::sample).collect(),
             Self::HostLocks(record) | Self::Floods(record) => record.samples(),
@@ -175,7 +189,9 @@ mod tests {
             Record::Sensors(sensors::SensorsRecord::default()),
             Record::Packs(packs::PacksRecord::default()),
             Record::Rollouts(rollouts::RolloutsRecord::default()),
+            Record::Fleet(fleet::FleetRecord::default()),
             Record::Leases(leases::LeasesRecord::default()),
+            Record::Alerts(incidents::IncidentsRecord::default()),
         ];
         for record in empty {
             assert_eq!(record.check().len(), 1, "{}", record.name());

@@ -1,5 +1,5 @@
-//! Actions outlast what operators do and what happens to other nodes: a drain, a stray node, an alarm of the broker, and
-//! the loss of a majority.
+//! Actions outlast what operators do and what happens to other nodes: a drain, `squall restart`, a backup, a stray
+//! node, an alarm of the broker, and the loss of a majority.
 
 use super::availability::{FAILOVER, is_disturbed};
 use super::undone::clock_error;
@@ -36,6 +36,7 @@ pub fn check(run: &RunRecord) -> Vec<Violation> {
 fn spares(fault: &Fault, node: &str) -> bool {
     match fault {
         Fault::Drain { .. } | Fault::StrayNode | Fault::Alarm { .. } => true,
+        Fault::RequestRestart { .. } | Fault::Backup { .. } => true,
         Fault::LoseMajority { nodes } => nodes.iter().all(|killed| node_name(*killed) != node),
         _ => false,
     }
@@ -92,6 +93,7 @@ mod tests {
             guarantees(&RunRecord { abandoned, ..run(fault) })
         };
         assert_eq!(lost(Fault::Drain { node: 0 }, "n1", 8), ["actions-survive"]);
+        assert_eq!(lost(Fault::RequestRestart { nodes: vec![0] }, "n1", 8), ["actions-survive"]);
         assert!(lost(Fault::Drain { node: 0 }, "n1", 0).is_empty());
         assert_eq!(lost(Fault::LoseMajority { nodes: vec![1, 2] }, "n1", 8), ["actions-survive"]);
         assert!(lost(Fault::LoseMajority { nodes: vec![1, 2] }, "n2", 8).is_empty());

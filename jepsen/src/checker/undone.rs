@@ -76,7 +76,9 @@ pub fn standstills(run: &RunRecord, ledger_origin: Micros) -> Vec<Standstill> {
             | Record::Registers(_)
             | Record::Packs(_)
             | Record::Rollouts(_)
+            | Record::Fleet(_)
             | Record::Leases(_)
+            | Record::Alerts(_)
             | Record::Oversized(_) => {}
         }
     }

@@ -98,6 +98,13 @@ impl Hosts {
         })
     }
 
+    /// Copies the first host's `squall` to the lab's directory, and returns the copy's path.
+    pub async fn program() -> Result<PathBuf> {
+        let copy = PathBuf::from(lab(&["dir"]).await?).join("shared/squall");
+        on_host(1, &format!("install \"$(command -v squall)\" '{}'", copy.display())).await?;
+        Ok(copy)
+    }
+
     /// Runs a command on a host. If the host is off, its servers are, too, and start with it.
     async fn control_server(&self, host: usize, command: &str) -> Result<()> {
         let is_off = self.is_off.get(host - 1).is_some_and(|is_off| *is_off);
@@ -188,8 +195,26 @@ impl Installation for Hosts {
         tokio::fs::remove_dir_all(data.join("raft")).await.context("the node has no log")
     }
 
-    async fn operate(&mut self, node: usize, arguments: &[&str]) -> Result<()> {
-        on_host(node + 1, &format!("squall {}", quoted(arguments))).await.map(drop)
+    fn operator_command(&self, node: usize, arguments: &[&str]) -> std::process::Command {
+        let mut command = std::process::Command::new(SCRIPT);
+        command.args(["ssh", &(node + 1).to_string(), &format!("squall {}", quoted(arguments))]);
+        command
+    }
+
+    fn restarts_soon(&self) -> bool {
+        false
+    }
+
+    fn is_disposable(&self) -> bool {
+        false
+    }
+
+    async fn start_ssh_hosts(&mut self) -> Result<()> {
+        bail!("the workload fleet runs only in namespaces")
+    }
+
+    fn ssh_hosts(&self) -> Option<&crate::test_cluster::SshHosts> {
+        None
     }
 
     fn has_spare_host(&self) -> bool {

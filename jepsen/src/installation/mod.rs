@@ -6,18 +6,22 @@ pub mod namespaces;
 mod stray;
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Context, Result, ensure};
 use async_trait::async_trait;
 use e2e::Api;
 use serde::{Deserialize, Serialize};
 
 use crate::link::Link;
+use crate::test_cluster::SshHosts;
 
 /// Interval between checks of a node's readiness, and the timeout of each.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
+/// Time in which an operator's command must end. A restart waits for those of all other nodes.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Where a node is.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -82,8 +86,25 @@ pub trait Installation: Send {
     /// Deletes a stopped node's copy of the consensus group's log.
     async fn forget_group(&mut self, node: usize) -> Result<()>;
 
-    /// Runs `squall ARGUMENTS` as an operator does on the node's host.
-    async fn operate(&mut self, node: usize, arguments: &[&str]) -> Result<()>;
+    /// Returns the command `squall ARGUMENTS` as an operator runs it on the node's host.
+    fn operator_command(&self, node: usize, arguments: &[&str]) -> Command;
+
+    /// Runs such a command, and returns its stdout.
+    async fn operate(&mut self, node: usize, arguments: &[&str]) -> Result<String> {
+        output_of(self.operator_command(node, arguments)).await
+    }
+
+    /// Returns `true` if `squall restart` holds new actions after seconds. Under load, a node may never be idle otherwise.
+    fn restarts_soon(&self) -> bool;
+
+    /// Returns `true` if the installation ends with the run. A restore brings back timers that the workloads have removed.
+    fn is_disposable(&self) -> bool;
+
+    /// Starts hosts on which the nodes can run scripts. They stay until the installation is dropped.
+    async fn start_ssh_hosts(&mut self) -> Result<()>;
+
+    /// Returns those hosts, once they have been started.
+    fn ssh_hosts(&self) -> Option<&SshHosts>;
 
     /// Returns `true` if there is a place for a stray node.
     fn has_spare_host(&self) -> bool;
@@ -102,7 +123,7 @@ pub trait Installation: Send {
     /// Ends the fault of a server, and returns once it runs.
     async fn repair_server(&mut self, server: Server) -> Result<()>;
 
-    /// Returns the log of each node since the run began, by the node's name.
+    /// Returns the log of each node and SSH host since the run began, by its name.
     async fn logs(&mut self) -> Result<Vec<(String, String)>>;
 }
 
@@ -138,6 +159,17 @@ impl Server {
             _ => &[ServerFault::Kill, ServerFault::Stop, ServerFault::Pause],
         }
     }
+}
+
+/// Runs a command, and returns its stdout. Fails if it exits with an error.
+pub async fn output_of(command: Command) -> Result<String> {
+    let shown = format!("{command:?}");
+    let output =
+        tokio::time::timeout(COMMAND_TIMEOUT, tokio::process::Command::from(command).kill_on_drop(true).output()).await;
+    let output = output.with_context(|| format!("{shown} didn't end within {COMMAND_TIMEOUT:?}"))??;
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    ensure!(output.status.success(), "{shown}: {stdout}{}", String::from_utf8_lossy(&output.stderr));
+    Ok(stdout.into_owned())
 }
 
 /// Waits until a node is ready; at the latest until `end`, and then returns `false`. Starts its process if that has ended,

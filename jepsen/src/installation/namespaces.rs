@@ -1,6 +1,7 @@
 //! Nodes in network namespaces of this machine, with private servers.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -10,13 +11,15 @@ use tokio::task::block_in_place;
 
 use super::stray::StrayNode;
 use super::{Installation, NodePlace, Server, ServerFault};
-use crate::test_cluster::{Balancer, Member, PASSWORD, TestCluster, TestClusterOptions};
+use crate::test_cluster::{Balancer, Member, PASSWORD, SshHosts, TestCluster, TestClusterOptions};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
+const SHORT_RESTART_WAIT: &str = "restart_wait = \"3s\"";
 
 pub struct Namespaces {
-    // Dropped in this order: the balancer ends before the nodes.
+    // Dropped in this order: the balancer and the hosts end before the nodes and their network.
     balancer: Balancer,
+    ssh_hosts: Option<SshHosts>,
     cluster: TestCluster,
     shared: PathBuf,
     /// Directory of the release to which the nodes are upgraded.
@@ -36,10 +39,22 @@ impl Namespaces {
         options.config.push(("content", format!("packs_dirs = [\"{}\"]", packs.display())));
         // Every tick counts, also those due while all nodes are down. A slow machine may need a minute to start them.
         options.config.push(("timers", "catch_up_window = \"10m\"".to_owned()));
+        // A former release may not know this setting.
+        if options.bin_dir == next_bin_dir {
+            options.config.push(("node", SHORT_RESTART_WAIT.to_owned()));
+        }
         let Some(mut cluster) = TestCluster::start(options).await? else { return Ok(None) };
         let Some(balancer) = Balancer::start(&cluster).await? else { return Ok(None) };
         block_in_place(|| cluster.mongo_sets().iter().try_for_each(ReplicaSet::use_default_elections))?;
-        Ok(Some(Self { balancer, cluster, shared, next_bin_dir, stray: StrayNode::default(), mongo_faults: 0 }))
+        Ok(Some(Self {
+            balancer,
+            ssh_hosts: None,
+            cluster,
+            shared,
+            next_bin_dir,
+            stray: StrayNode::default(),
+            mongo_faults: 0,
+        }))
     }
 
     fn mongo_process(&mut self) -> Result<&mut Process> {
@@ -159,8 +174,25 @@ impl Installation for Namespaces {
         Ok(std::fs::remove_dir_all(self.cluster.nodes[node].dir.join("data/raft"))?)
     }
 
-    async fn operate(&mut self, node: usize, arguments: &[&str]) -> Result<()> {
-        block_in_place(|| self.cluster.operate(node, arguments)).map(drop)
+    fn operator_command(&self, node: usize, arguments: &[&str]) -> Command {
+        self.cluster.operator_command(node, arguments)
+    }
+
+    fn restarts_soon(&self) -> bool {
+        self.cluster.options.config.iter().any(|(_, line)| line == SHORT_RESTART_WAIT)
+    }
+
+    fn is_disposable(&self) -> bool {
+        true
+    }
+
+    async fn start_ssh_hosts(&mut self) -> Result<()> {
+        self.ssh_hosts = Some(block_in_place(|| SshHosts::start(&mut self.cluster.network, &self.shared))?);
+        Ok(())
+    }
+
+    fn ssh_hosts(&self) -> Option<&SshHosts> {
+        self.ssh_hosts.as_ref()
     }
 
     fn has_spare_host(&self) -> bool {
@@ -211,7 +243,9 @@ impl Installation for Namespaces {
     }
 
     async fn logs(&mut self) -> Result<Vec<(String, String)>> {
-        Ok(block_in_place(|| self.cluster.nodes.iter().map(|node| (node.name.clone(), node.log())).collect()))
+        let of_nodes = self.cluster.nodes.iter().map(|node| (node.name.clone(), node.log()));
+        let hosts = self.ssh_hosts.iter().flat_map(|started| &started.hosts);
+        Ok(block_in_place(|| of_nodes.chain(hosts.map(|host| (host.name.clone(), host.log()))).collect()))
     }
 }
 

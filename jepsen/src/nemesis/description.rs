@@ -5,6 +5,7 @@ use std::fmt;
 use super::Fault;
 use super::partition::Cut;
 use crate::installation::{Server, ServerFault};
+use crate::test_cluster::host_name;
 
 /// Returns the node's name, which also its log has.
 pub fn node_name(node: usize) -> String {
@@ -33,6 +34,8 @@ impl fmt::Display for Fault {
             Self::PowerOff { nodes } => write!(f, "a power failure of {}", node_names(nodes)),
             Self::ColdStart { missing } => write!(f, "a cold start without {}", node_name(*missing)),
             Self::Restart => f.write_str("a restart of all nodes in order"),
+            Self::RequestRestart { nodes } => write!(f, "a request to restart {}", node_names(nodes)),
+            Self::Backup { node } => write!(f, "a backup on {}", node_name(*node)),
             Self::Rejoin { node } => write!(f, "the loss of {}'s log", node_name(*node)),
             Self::LoseHost { node } => write!(f, "the loss of {} with the leading servers", node_name(*node)),
             Self::Drain { node } => write!(f, "the maintenance of {}", node_name(*node)),
@@ -40,6 +43,10 @@ impl fmt::Display for Fault {
             Self::LoseMajority { nodes } => write!(f, "the kill of the majority {}", node_names(nodes)),
             Self::Alarm { alarm } => write!(f, "a {} alarm of RabbitMQ", alarm.resource()),
             Self::Partition { cuts } => write!(f, "a partition ({})", describe_cuts(cuts)),
+            Self::PartitionHosts { nodes } => write!(f, "a partition between {} and the hosts", node_names(nodes)),
+            Self::DropConnections => f.write_str("the loss of all SSH connections"),
+            Self::RebootHost { host, is_orderly: true } => write!(f, "a reboot of {}", host_name(*host)),
+            Self::RebootHost { host, is_orderly: false } => write!(f, "a crash of {}", host_name(*host)),
             Self::Loss { node, percent } => write!(f, "the loss of {percent} % of {}'s packets", node_name(*node)),
             Self::Delay { node, millis, jitter } => {
                 write!(f, "a delay of {}'s packets by {millis} to {} ms", node_name(*node), millis + jitter)

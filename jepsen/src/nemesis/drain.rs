@@ -21,5 +21,5 @@ pub async fn end(installation: &mut dyn Installation, node: usize) -> Result<()>
     let name = installation.nodes().swap_remove(node).name;
     let is_ready = becomes_ready(installation, node, Instant::now() + START_TIMEOUT).await;
     ensure!(is_ready, "{name} isn't ready within {START_TIMEOUT:?} after its maintenance");
-    installation.operate(node, &["cluster", "uncordon", &name]).await
+    installation.operate(node, &["cluster", "uncordon", &name]).await.map(drop)
 }

@@ -12,6 +12,8 @@ mod disk;
 mod drain;
 mod partition;
 mod restart;
+pub mod restore;
+mod ssh_hosts;
 mod tool;
 
 use anyhow::{Context, Result, ensure};
@@ -28,7 +30,7 @@ use self::partition::Cut;
 use self::tool::Tool;
 use crate::history::Micros;
 use crate::installation::{Installation, Server, ServerFault};
-use crate::test_cluster::set_clock;
+use crate::test_cluster::{SSH_HOSTS, set_clock};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, ValueEnum)]
 pub enum Nemesis {
@@ -46,6 +48,12 @@ pub enum Nemesis {
     ColdStart,
     /// All nodes are restarted in order, one after the other; with another release, this is an upgrade.
     Restart,
+    /// `squall restart` runs on one node.
+    RequestRestart,
+    /// `squall restart` runs on all nodes at once.
+    RequestRestartAll,
+    /// A backup is taken under load. The round ends with a restore of its last one.
+    Restore,
     /// A node loses its copy of the consensus group's log, and joins as a new member.
     Rejoin,
     /// A node is cordoned, drained and stopped, and then started and uncordoned.
@@ -62,6 +70,12 @@ pub enum Nemesis {
     PartitionRing,
     /// One node receives nothing from the others.
     PartitionOneWay,
+    /// A minority or a majority of the nodes is separated from the SSH hosts, but not from the other nodes.
+    PartitionHosts,
+    /// All connections to the SSH hosts end, and their scripts keep running.
+    DropConnections,
+    /// An SSH host crashes or shuts down, and boots again.
+    RebootHost,
     /// Packets from and to a node are lost.
     Loss,
     /// Packets from and to a node are delayed.
@@ -98,6 +112,7 @@ pub enum Nemesis {
 pub enum Target {
     Server,
     Network,
+    SshHost,
     Machine,
     Process,
 }
@@ -111,12 +126,17 @@ pub enum Fault {
     PowerOff { nodes: Vec<usize> },
     ColdStart { missing: usize },
     Restart,
+    RequestRestart { nodes: Vec<usize> },
+    Backup { node: usize },
     Rejoin { node: usize },
     LoseHost { node: usize },
     Drain { node: usize },
     StrayNode,
     LoseMajority { nodes: Vec<usize> },
     Partition { cuts: Vec<Cut> },
+    PartitionHosts { nodes: Vec<usize> },
+    DropConnections,
+    RebootHost { host: usize, is_orderly: bool },
     Loss { node: usize, percent: u8 },
     Delay { node: usize, millis: u64, jitter: u64 },
     FullDisk { node: usize },
@@ -182,6 +202,9 @@ impl Nemesis {
             Self::FullDisk => installation.small_disk(0).is_some(),
             Self::Clock => installation.clock_setting(0).is_some(),
             Self::StrayNode => installation.has_spare_host(),
+            Self::RequestRestart | Self::RequestRestartAll => installation.restarts_soon(),
+            Self::Restore => installation.is_disposable(),
+            Self::PartitionHosts | Self::DropConnections | Self::RebootHost => installation.ssh_hosts().is_some(),
             Self::PostgresqlFailover | Self::LoseHost => installation.has_standbys(),
             _ => self.server().is_none_or(|server| installation.servers().contains(&server)),
         }
@@ -191,16 +214,26 @@ impl Nemesis {
     pub const fn needs_current_release(self) -> bool {
         matches!(
             self,
-            Self::ColdStart | Self::Drain | Self::StrayNode | Self::LoseMajority | Self::MemoryAlarm | Self::DiskAlarm
+            Self::RequestRestart
+                | Self::RequestRestartAll
+                | Self::Restore
+                | Self::ColdStart
+                | Self::Drain
+                | Self::StrayNode
+                | Self::LoseMajority
+                | Self::MemoryAlarm
+                | Self::DiskAlarm
         )
     }
 
     /// Returns the part that the fault breaks; `None` if there must be no other fault meanwhile: a restart and a drain wait
     /// for nodes, the loss of a log together with that of another node would lose entries that only these two had, and a
     /// stray node rightly takes the store over from a group that can't write to it. A cold start breaks everything.
+    /// A backup needs the servers.
     pub const fn target(self) -> Option<Target> {
         match self {
             Self::Restart | Self::Rejoin | Self::LoseHost | Self::Drain | Self::StrayNode | Self::ColdStart => None,
+            Self::RequestRestart | Self::RequestRestartAll | Self::Restore => None,
             Self::Kill | Self::Pause | Self::PauseAll | Self::PowerOff | Self::PowerOffAll | Self::LoseMajority => {
                 Some(Target::Process)
             }
@@ -208,8 +241,10 @@ impl Nemesis {
             | Self::PartitionHalves
             | Self::PartitionRing
             | Self::PartitionOneWay
+            | Self::PartitionHosts
             | Self::Loss
             | Self::Delay => Some(Target::Network),
+            Self::DropConnections | Self::RebootHost => Some(Target::SshHost),
             Self::FullDisk | Self::SlowDisk | Self::Clock => Some(Target::Machine),
             Self::Mongodb
             | Self::Rabbitmq
@@ -244,6 +279,9 @@ impl Nemesis {
             Self::PowerOffAll => Fault::PowerOff { nodes: (0..nodes).collect() },
             Self::ColdStart => Fault::ColdStart { missing: victim },
             Self::Restart => Fault::Restart,
+            Self::RequestRestart => Fault::RequestRestart { nodes: vec![victim] },
+            Self::RequestRestartAll => Fault::RequestRestart { nodes: (0..nodes).collect() },
+            Self::Restore => Fault::Backup { node: victim },
             Self::Rejoin => Fault::Rejoin { node: victim },
             Self::LoseHost => Fault::LoseHost { node: victim },
             Self::PostgresqlFailover => Fault::Server { server: Server::Postgresql, fault: ServerFault::Failover },
@@ -258,6 +296,14 @@ impl Nemesis {
             Self::PartitionHalves => Fault::Partition { cuts: partition::halves(nodes, victim) },
             Self::PartitionRing => Fault::Partition { cuts: partition::ring(nodes, victim) },
             Self::PartitionOneWay => Fault::Partition { cuts: partition::deaf(nodes, victim) },
+            Self::PartitionHosts => {
+                let count = rng.random_range(1..nodes);
+                Fault::PartitionHosts { nodes: (0..count).map(|step| (victim + step) % nodes).collect() }
+            }
+            Self::DropConnections => Fault::DropConnections,
+            Self::RebootHost => {
+                Fault::RebootHost { host: rng.random_range(0..SSH_HOSTS), is_orderly: rng.random_bool(0.5) }
+            }
             Self::Loss => Fault::Loss { node: victim, percent: rng.random_range(5..50) },
             Self::Delay => {
                 Fault::Delay { node: victim, millis: rng.random_range(5..200), jitter: rng.random_range(0..100) }
@@ -285,7 +331,7 @@ impl Nemesis {
 impl Fault {
     /// Returns `true` if an operator causes it on purpose, so that no call may fail from its beginning on.
     pub const fn is_planned(&self) -> bool {
-        matches!(self, Self::Restart | Self::Drain { .. })
+        matches!(self, Self::Restart | Self::RequestRestart { .. } | Self::Backup { .. } | Self::Drain { .. })
     }
 
     /// Returns `true` if the fault hits MongoDB's primary, which may be on the host of a node.
@@ -316,6 +362,8 @@ impl Fault {
             }
             Self::ColdStart { missing } => cold_start::begin(installation, *missing).await?,
             Self::Restart => restart::restart_all(installation).await?,
+            Self::RequestRestart { nodes } => restart::request(installation, nodes).await?,
+            Self::Backup { node } => restore::back_up(installation, *node).await?,
             Self::Rejoin { node } => {
                 installation.power_off(*node).await?;
                 installation.forget_group(*node).await?;
@@ -337,6 +385,9 @@ impl Fault {
             }
             Self::Alarm { alarm } => alarm.raise(installation).await?,
             Self::Partition { cuts } => block_in_place(|| partition::begin(&nodes, cuts))?,
+            Self::PartitionHosts { nodes } => ssh_hosts::separate(installation, nodes)?,
+            Self::DropConnections => ssh_hosts::drop_connections(installation)?,
+            Self::RebootHost { host, is_orderly } => ssh_hosts::shut_down(installation, *host, *is_orderly)?,
             Self::Loss { node, percent } => block_in_place(|| nodes[*node].link.lose(*percent))?,
             Self::Delay { node, millis, jitter } => {
                 return block_in_place(|| delay::begin(&nodes[*node].link, *millis, *jitter));
@@ -385,8 +436,11 @@ impl Fault {
             Self::Drain { node } => drain::end(installation, *node).await?,
             Self::StrayNode => installation.until_stray_node_is_refused().await?,
             Self::Alarm { alarm } => alarm.clear(installation).await?,
-            Self::Restart | Self::SlowDisk { .. } => {}
+            Self::Restart | Self::RequestRestart { .. } | Self::Backup { .. } | Self::SlowDisk { .. } => {}
             Self::Partition { .. } => block_in_place(|| partition::end(&nodes)),
+            Self::PartitionHosts { .. } => ssh_hosts::rejoin(installation)?,
+            Self::DropConnections => ssh_hosts::drop_connections(installation)?,
+            Self::RebootHost { host, .. } => ssh_hosts::boot(installation, *host)?,
             Self::Loss { node, .. } => block_in_place(|| nodes[*node].link.stop_loss()),
             Self::Delay { node, .. } => block_in_place(|| delay::end(&nodes[*node].link))?,
             Self::FullDisk { node } => {

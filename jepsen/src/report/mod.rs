@@ -116,6 +116,14 @@ fn faults(run: &RunRecord) -> String {
         );
     }
     table += "</table>\n";
+    if let Some(restore) = &run.restore {
+        let _ = writeln!(
+            table,
+            "<p>In the end, the last backup was restored. It replaced {} executions, and paused {} workflows.</p>",
+            restore.replaced.len(),
+            restore.paused.len()
+        );
+    }
     if !run.stalls.is_empty() {
         let longest = run.stalls.iter().map(|stall| stall.until - stall.from).max().unwrap_or(0);
         let _ = writeln!(

@@ -5,6 +5,7 @@
 //! | `.1` | the test itself, as a client |
 //! | `.2` | the servers (MongoDB, RabbitMQ, …) |
 //! | `.11`, `.12`, … | the nodes |
+//! | `.101`, `.102`, … | the SSH hosts |
 
 use anyhow::Result;
 
@@ -17,6 +18,7 @@ pub struct Network {
     /// `10.a.b`.
     net: String,
     nodes: usize,
+    ssh_hosts: usize,
 }
 
 impl Network {
@@ -36,7 +38,7 @@ impl Network {
         let number: u16 = rand::random();
         let prefix = format!("sq{number:04x}");
         let net = format!("10.{}.{}", 100 + number % 100, number >> 8);
-        let mut network = Self { prefix, net, nodes: 0 };
+        let mut network = Self { prefix, net, nodes: 0, ssh_hosts: 0 };
         let bridge = network.prefix.clone();
         // The bridge needs a hardware address of its own. Otherwise it takes the lowest address of its ports, and a new
         // node could change it: then the other nodes would keep sending to the old address for a while.
@@ -54,15 +56,22 @@ impl Network {
     pub fn add(&mut self) -> Result<usize> {
         let node = self.nodes;
         self.nodes += 1;
-        let (space, bridge) = (self.space(node), self.prefix.clone());
-        let outside = format!("{bridge}v{node}");
-        ip(&format!("netns add {space}"))?;
-        ip(&format!("link add {outside} type veth peer name eth0 netns {space}"))?;
-        ip(&format!("link set {outside} master {bridge} up"))?;
-        ip(&format!("-n {space} link set lo up"))?;
-        ip(&format!("-n {space} addr add {}/24 dev eth0", self.address(node)))?;
-        ip(&format!("-n {space} link set eth0 up"))?;
+        self.link(node).create_namespace()?;
         Ok(node)
+    }
+
+    /// Adds the namespace of an SSH host.
+    pub fn add_ssh_host(&mut self) -> Result<Link> {
+        let link = self.link_of_ssh_host(self.ssh_hosts);
+        self.ssh_hosts += 1;
+        link.create_namespace()?;
+        Ok(link)
+    }
+
+    fn link_of_ssh_host(&self, host: usize) -> Link {
+        let bridge = self.prefix.clone();
+        let address = format!("{}.{}", self.net, 101 + host);
+        Link { namespace: format!("{bridge}h{host}"), address, uplink: format!("{bridge}w{host}"), bridge }
     }
 
     fn space(&self, node: usize) -> String {
@@ -90,9 +99,9 @@ impl Network {
 
 impl Drop for Network {
     fn drop(&mut self) {
+        (0..self.ssh_hosts).for_each(|host| self.link_of_ssh_host(host).remove_namespace());
         for node in 0..self.nodes {
-            self.link(node).power_off();
-            let _ = ip(&format!("netns del {}", self.space(node)));
+            self.link(node).remove_namespace();
             // A detour that delayed packets.
             let _ = ip(&format!("link del {}d", self.link(node).uplink));
         }

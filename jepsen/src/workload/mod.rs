@@ -1,9 +1,10 @@
 //! Workloads: concurrent clients that use Squall through the load balancer while faults happen, and record what they see.
 //!
-//! To add one, write a file with a [`Workload`] here and one with its checker in `checker/`, and name both in
-//! [`WorkloadKind`] and [`Record`].
+//! The lab's README says how to add one.
 
+mod alerts;
 mod executions;
+mod fleet;
 mod floods;
 mod host_locks;
 mod leases;
@@ -36,6 +37,7 @@ pub use running::{Results, RunningWorkloads};
 
 use crate::checker::Record;
 use crate::history::RunClock;
+use crate::test_cluster::SshHost;
 
 /// Name of the pack with the workloads' actions and sensors.
 pub const PACK: &str = "lab";
@@ -57,6 +59,8 @@ pub struct RunContext {
     pub nodes: Vec<Api>,
     /// Directory that all nodes share with this process.
     pub shared: PathBuf,
+    /// Hosts on which the nodes can run scripts. Empty unless a workload needs them.
+    pub ssh_hosts: Vec<SshHost>,
     pub clock: RunClock,
     pub seed: u64,
     pub pace: Pace,
@@ -71,6 +75,7 @@ impl RunContext {
             api,
             nodes,
             shared: shared.to_owned(),
+            ssh_hosts: Vec::new(),
             clock,
             seed,
             pace: Pace::Fixed,
@@ -138,12 +143,16 @@ pub enum WorkloadKind {
     Packs,
     /// Workflows that wait, get a signal and clean up, while new versions of their pack are deployed.
     Rollouts,
+    /// Locked rollouts of steps, with approvals and rollbacks, on hosts that run OpenSSH.
+    Fleet,
     /// The consensus group's state as each node reports it.
     Leases,
     /// Requests that would take far too much memory.
     Oversized,
     /// A hundred executions of one user at a time, which form a backlog if the nodes have few slots.
     Floods,
+    /// Jobs that fail and recover, and a route that reports them to an unsteady receiver.
+    Alerts,
 }
 
 impl WorkloadKind {
@@ -162,6 +171,8 @@ impl WorkloadKind {
             Self::Sensors => Arc::new(sensors::Sensors::new(shared)?),
             Self::Packs => Arc::new(packs::Packs::new(shared)),
             Self::Rollouts => Arc::new(rollouts::Rollouts::new(shared)?),
+            Self::Fleet => Arc::new(fleet::Fleet::new(shared)?),
+            Self::Alerts => Arc::new(alerts::Alerts::default()),
             Self::Leases => Arc::new(leases::Leases::default()),
             Self::Oversized => Arc::new(oversized::Oversized::default()),
         };

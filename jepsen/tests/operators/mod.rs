@@ -7,5 +7,6 @@ mod redundancy;
 mod restarts;
 mod restores;
 mod support;
+mod under_load;
 mod upgrade;
 mod upkeep;
