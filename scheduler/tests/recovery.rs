@@ -233,6 +233,8 @@ struct Begun {
     is_away: bool,
     /// Statuses of child executions that workflows were told.
     told: Mutex<Vec<Status>>,
+    /// Number of reconciliations. The first one is a repair that takes ten seconds.
+    reconciled: AtomicU32,
 }
 
 #[async_trait::async_trait]
@@ -251,6 +253,16 @@ impl domain::executions::run::workflows::WorkflowService for Begun {
             std::future::pending::<()>().await;
         }
         Ok(self.workflow == Some(execution))
+    }
+
+    async fn reconcile(&self, _: Id) -> Result<bool, domain::DomainError> {
+        let is_repair = self.reconciled.fetch_add(1, Ordering::SeqCst) == 0;
+        if is_repair {
+            tokio::time::pause();
+            tokio::time::advance(Duration::from_secs(10)).await;
+            tokio::time::resume();
+        }
+        Ok(is_repair)
     }
 
     async fn delete_state(&self, _: &model::Execution) -> Result<bool, domain::DomainError> {
@@ -285,6 +297,23 @@ async fn beginning(bench: &Bench, session: u64, attempt: u32) -> Arc<Versioned<m
         Ok(true)
     };
     update(&bench.services, claimed.id, change).await.unwrap()
+}
+
+#[tokio::test]
+async fn slow_repair_of_a_workflow_does_not_postpone_the_next_round() {
+    let bench = Bench::new().await;
+    let mut workflow = beginning(&bench, 1, 1).await.doc.clone();
+    // No update may change the runner.
+    bench.store.remove::<model::Execution>(workflow.id).await.unwrap();
+    workflow.runner_type = "orquesta".to_owned();
+    bench.store.insert_fixture(&workflow).await.unwrap();
+    let engine = Arc::new(Begun { workflow: Some(workflow.id), ..Begun::default() });
+    let bench = bench.with_workflows(engine.clone());
+    let role = backup(&bench, session("n1", 1), &live(&[("n1", 1)]));
+    let has_had = async |rounds| (engine.reconciled.load(Ordering::SeqCst) >= rounds).then_some(());
+    eventually("the workflow is repaired", || has_had(1)).await;
+    fast_forward(eventually("another round follows", || has_had(2))).await;
+    role.stop().await;
 }
 
 /// The node dies after a workflow has begun, but before its execution was handed over. The workflow continues.

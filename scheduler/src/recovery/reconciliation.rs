@@ -54,10 +54,11 @@ async fn timed_round(services: &Services, next_full_round: &mut Instant) -> Resu
     let is_full = began >= *next_full_round;
     let skipped = if is_full { HashSet::new() } else { waiting_workflows(services).await? };
     let listing = if skipped.is_empty() { Duration::ZERO } else { began.elapsed() };
-    if round(services, &skipped).await? && !skipped.is_empty() {
-        // The skipped ones may have suffered the same loss.
+    if round(services, &skipped).await? {
+        // The skipped ones may have suffered the same loss. Repairs are slow and often need another round, so their time
+        // doesn't lengthen the pause.
         *next_full_round = Instant::now();
-        return Ok(Duration::ZERO);
+        return Ok(if skipped.is_empty() { INTERVAL } else { Duration::ZERO });
     }
     let now = Instant::now();
     if is_full {
