@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::link::run;
 
-/// What a debug build names in place of its commit.
+/// The word that a debug build names in place of its commit.
 const DEVELOPMENT: &str = "development";
 const CHECKSUM_DIGITS: usize = 8;
 

@@ -29,7 +29,7 @@ pub struct Listed {
 /// All executions at one time, by id.
 pub type Executions = BTreeMap<String, Listed>;
 
-/// What is known about the content of an archive.
+/// The bounds of the content of an archive.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Backup {
     /// The executions just before the backup began.
