@@ -87,13 +87,20 @@ async fn renewals_reach_the_process() {
 const HANGING: &str = r#"#!/usr/bin/env python3
 import fcntl, json, os, signal, socket, time
 signal.signal(signal.SIGTERM, signal.SIG_IGN)
-signal.signal(signal.SIGIO, lambda *_: say(type='dispatch', id=1, trigger='p.event', payload={}))
+# A handler wouldn't run until the end of a sleep that begins just after the signal.
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGIO])
 link = socket.socket(fileno=int(os.environ['SQUALL_SENSOR_FD']))
 path = __file__ + '.data'
 def say(**message): link.sendall(json.dumps(message).encode() + b'\n')
 def hang():
     held = os.open(path, os.O_RDWR | os.O_CREAT)
-    fcntl.fcntl(held, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+    # The kernel refuses a lease while the container is reading the file.
+    for _ in range(1000):
+        try:
+            fcntl.fcntl(held, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+            break
+        except BlockingIOError:
+            time.sleep(0.01)
     os.write(held, b'something else')
 if LATE:
     open(path, 'w').close()
@@ -103,6 +110,8 @@ if LATE:
 else:
     hang()
     say(type='ready', files=[path])
+signal.sigwait([signal.SIGIO])
+say(type='dispatch', id=1, trigger='p.event', payload={})
 time.sleep(100)
 "#;
 
