@@ -173,6 +173,6 @@ mod tests {
         assert_eq!(sign_ins.count(), 3);
         let reads =
             ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::Read && route.method != Method::GET);
-        assert_eq!(reads.count(), 18);
+        assert_eq!(reads.count(), 19);
     }
 }

@@ -34,7 +34,7 @@ async fn system_actions_run() -> Result<()> {
         ("examples.mistral-reverse", json!({}), "/result/steps", json!("built, released")),
         ("examples.mistral-workbook", json!({"names": ["Ana", "Ben"]}), "/result/greetings/1", json!("Hello Ben")),
         ("core.pause", json!({"max_pause": 0}), "/result/result", json!(0)),
-        ("packs.load", json!({"packs": ["examples"], "register": "actions"}), "/result/result/runners", json!(19)),
+        ("packs.load", json!({"packs": ["examples"], "register": "actions"}), "/result/result/runners", json!(21)),
         ("packs.get", json!({"pack": "core"}), "/result/result/pack/ref", json!("core")),
         ("packs.get_config", json!({}), "/result/result/no_proxy", json!("localhost, 127.0.0.1")),
         (
