@@ -1,8 +1,8 @@
 //! The hosts in the work that a workflow has decided on.
 
 use domain::DomainError;
+use domain::executions::admit::hosts::protection::PlannedHosts;
 use domain::executions::record::hosts::in_parameters;
-use domain::executions::run::workflows::PlannedHosts;
 use domain::secrets::masking::SecretTexts;
 use model::Execution;
 use workflow::engine::view::planned_inputs::{Planned, planned};

@@ -9,6 +9,7 @@ use model::{Action, Execution, Id, Versioned};
 use serde_json::Value;
 
 use crate::Result;
+use crate::executions::admit::hosts::protection::PlannedHosts;
 
 /// The value of each expression, or the reason why it has none.
 pub type PastValues = Vec<Result<Value, String>>;
@@ -94,13 +95,4 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
 
     /// Returns the workflow of an execution, with its graph and the times of its tasks; `None` if it has none.
     async fn view(&self, execution: Id) -> Result<Option<WorkflowView>>;
-}
-
-/// The hosts of a task or item whose execution may not be stored yet.
-#[derive(Debug, Clone)]
-pub struct PlannedHosts {
-    /// Ref of its action; empty if that is unknown.
-    pub action: String,
-    /// Selectors and plain addresses, with commas between them.
-    pub list: String,
 }

@@ -8,7 +8,6 @@ use model::{Execution, Policy, Status};
 use store::{Condition, StoreExt};
 
 use crate::executions::record::kinds;
-use crate::executions::run::workflows::PlannedHosts;
 use crate::executions::wait::protected_hosts::Reach;
 use crate::executions::wait::protected_hosts::run::{self, Run};
 use crate::hosts::{self, lists};
@@ -17,6 +16,15 @@ use crate::{Result, Services};
 const PAGE_SIZE: u64 = 100;
 /// Maximum number of workflows whose files are read for one question.
 const MAX_FILES: usize = 50;
+
+/// The hosts of a task or item whose execution may not be stored yet.
+#[derive(Debug, Clone)]
+pub struct PlannedHosts {
+    /// Ref of its action; empty if that is unknown.
+    pub action: String,
+    /// Selectors and plain addresses, with commas between them.
+    pub list: String,
+}
 
 /// Returns the protected hosts of the loops around a task, of the tasks of its run that haven't started, and those that
 /// its later tasks name as constants. `task` may also be the run's outermost execution.

@@ -20,6 +20,7 @@ use model::{Execution, Policy, Status, Timestamp};
 use store::{Condition, Query, StoreExt};
 
 pub use self::deciders::asking_policy;
+pub use self::foresight::PlannedHosts;
 pub use self::question::awaited;
 use crate::executions::admit::AdmittedExecution;
 use crate::executions::basis::protection::{Obstacle, ObstacleKind, Protection, obstacles};
