@@ -307,3 +307,38 @@ async fn secret_files_stay_in_memory_and_are_removed_after_a_crash() -> Result<(
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn question_that_quotes_secret_output_is_stored_with_masks() -> Result<()> {
+    let Some(fleet) = Fleet::start(&[]).await? else { return Ok(()) };
+    let script = format!("openssl rand -hex 24 | tee {}", fleet.path("made"));
+    let choice = json!({"type": "string", "enum": ["{{ steps.make.stdout }}", "none"]});
+    let input = json!({"schema": {"type": "object", "properties": {"choice": choice}}});
+    let env = json!({"CHOICE": "{{ steps.ask.result.response.choice }}"});
+    let steps = json!([
+        {"name": "make", "secret": true, "run": script},
+        {"name": "ask", "action": "core.ask", "input": input},
+        {"name": "use", "env": env, "run": format!(r#"echo "$CHOICE" >{}"#, fleet.path("seen"))},
+    ]);
+    fleet.steps("choose", json!({"steps": steps}))?;
+    fleet.st2("pack install ./ops")?;
+
+    let id = fleet.admin.run("ops.choose", json!({})).await?;
+    let (question, shown) = fleet.question().await?;
+    let made = std::fs::read_to_string(fleet.path("made"))?;
+    assert!(!shown.contains(made.trim()), "{shown}");
+    let path = format!("/v1/inquiries/{question}");
+    for (choice, status) in [("********", 400), (made.trim(), 200)] {
+        let body = json!({"id": question, "response": {"choice": choice}});
+        assert_eq!(fleet.admin.call(Method::PUT, &path, Some(&body)).await?.status, status, "{choice}");
+    }
+    assert_eq!(fleet.admin.finished(&id, TEST_TIMEOUT).await["status"], "succeeded");
+    assert_eq!(std::fs::read_to_string(fleet.path("seen"))?, made);
+    assert_eq!(Needles::new(&made).files_below(Path::new(&fleet.path("data"))), [""; 0]);
+
+    let id = fleet.admin.run("ops.choose", json!({})).await?;
+    fleet.question().await?;
+    fleet.st2(&format!("execution cancel {id}"))?;
+    assert_eq!(fleet.admin.finished(&id, TEST_TIMEOUT).await["status"], "canceled");
+    Ok(())
+}

@@ -9,8 +9,9 @@ use model::{Execution, Json, Object};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::kinds;
 use super::secrets::{ExecutionSecrets, add_texts};
-use super::update::update;
+use super::update::{set_result, update};
 use crate::secrets::hidden_parts::HiddenParts;
 use crate::secrets::masking::{MAX_SECRET_BYTES, Masker, SecretTexts};
 use crate::{DomainError, Feature, Result, Services};
@@ -75,7 +76,10 @@ pub fn restore(services: &Services, execution: &Execution, stored: Json, reader:
         Err(error) if reader == Reader::Workflow && stored.to_text().contains(MASK) => return Err(error),
         Err(_) => None,
     };
-    let Some(WithheldParts { passed, unread }) = parts else { return Ok(stored) };
+    // A result without masks has replaced the one that the parts belong to.
+    let Some(WithheldParts { passed, unread }) = parts.filter(|_| stored.to_text().contains(MASK)) else {
+        return Ok(stored);
+    };
     let mut restored = passed.restore(budget::uninterruptible(|| stored.into_value()));
     if reader == Reader::Administrator {
         restored = restored.and_then(|result| unread.restore(result));
@@ -91,6 +95,25 @@ pub fn mask_interim(services: &Services, workflow: &Execution, result: Json) -> 
         Ok(secrets) if secrets.texts.encrypts_results() => Masker::new(&secrets.texts).mask_json(result),
         _ => result,
     }
+}
+
+/// Sets the result of a question. In a run with secret scripts, its schema and its response are stored with masks.
+pub(crate) fn set_question(services: &Services, question: &mut Execution, clear: &Value) -> Result<()> {
+    let texts = ExecutionSecrets::open(services, question).unwrap_or_default().texts;
+    let mut stored = clear.clone();
+    // The runner of an approval masks its texts itself.
+    if texts.encrypts_results() && question.runner_type == kinds::INQUIRY {
+        let masker = Masker::new(&texts);
+        for name in ["schema", "response"] {
+            if let Some(part) = stored.get_mut(name) {
+                *part = masker.mask(part.take());
+            }
+        }
+        let parts = WithheldParts { passed: HiddenParts::between(&stored, clear), unread: HiddenParts::default() };
+        parts.store_in(services, question)?;
+    }
+    set_result(question, stored);
+    Ok(())
 }
 
 impl WithheldParts {

@@ -12,6 +12,7 @@ use super::approval_events::{remind, reminder_times};
 use super::response_marks;
 use crate::executions::StoredExecution;
 use crate::executions::control::cancel::{cancel_workflows_between, is_below_stopped_workflow, root_of};
+use crate::executions::record::secret_results::{self, Reader, set_question};
 use crate::executions::record::secrets::store_texts;
 use crate::executions::record::update::{advance, require_attempt, set_result, update};
 use crate::executions::record::{kinds, mask};
@@ -95,7 +96,7 @@ impl Inquiry {
 
 /// Reads the inquiry of an execution, whose result may be a blob.
 pub async fn read(services: &Services, execution: &Execution) -> Result<Inquiry> {
-    let result = view::result(services, execution).await?;
+    let result = whole_result(services, execution).await?;
     let inquiry = Inquiry::from_result(&result);
     if execution.runner_type != approval::RUNNER {
         return Ok(inquiry);
@@ -113,6 +114,15 @@ pub async fn read(services: &Services, execution: &Execution) -> Result<Inquiry>
         requested_by: approval::requesters(execution).min_by_key(|user| !is_person(user)).map(str::to_owned),
         ..inquiry
     })
+}
+
+/// Returns the result of an inquiry with its encrypted parts, because a response is validated against the real schema.
+async fn whole_result(services: &Services, inquiry: &Execution) -> Result<Value> {
+    let stored = view::result(services, inquiry).await?;
+    if !secret_results::has_withheld_parts(services, inquiry) {
+        return Ok(stored);
+    }
+    Ok(secret_results::restore(services, inquiry, stored.into(), Reader::Workflow)?.into_value())
 }
 
 pub fn is_inquiry(execution: &Execution) -> bool {
@@ -170,7 +180,7 @@ pub async fn mark_pending(
             let before_due = due.map(|at| at.saturating_sub(Duration::from_secs(1)));
             execution.check_at = notify_at.map(|at| at.min(before_due.unwrap_or(at))).or(due);
         }
-        set_result(execution, result.clone());
+        set_question(services, execution, &result)?;
         Ok(true)
     })
     .await?;
@@ -232,7 +242,7 @@ pub async fn respond(
     response: &Object,
     user: &str,
 ) -> Result<StoredExecution> {
-    let mut result = view::result(services, inquiry).await?;
+    let mut result = whole_result(services, inquiry).await?;
     if let Value::Object(result) = &mut result {
         result.insert("response".to_owned(), Value::Object(response.clone()));
     }
@@ -292,7 +302,7 @@ pub async fn complete(
         }
         advance(execution, status, now)?;
         if let Some((result, user)) = &answer {
-            set_result(execution, result.clone());
+            set_question(services, execution, result)?;
             execution.context.resumed_by.set(*user);
             if marks.is_some() {
                 execution.marks.get_or_insert_default().result.clone_from(&marks);
