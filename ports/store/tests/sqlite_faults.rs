@@ -263,7 +263,7 @@ async fn a_newer_format_is_refused() {
     open(&path).await.close().await;
     meddle(&path, "UPDATE squall_meta SET value = 99 WHERE name = 'format'");
     let error = SqliteStore::open(options(&path)).await.unwrap_err();
-    assert!(matches!(error, OpenError::Newer { found: 99, known: 2 }));
+    assert!(matches!(error, OpenError::Newer { found: 99, known: 3 }));
     assert!(error.to_string().contains("format 99"), "{error}");
     // A folder that doesn't exist, and a file that isn't a database.
     assert!(matches!(
