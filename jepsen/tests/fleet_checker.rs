@@ -234,6 +234,13 @@ fn overlapping_scripts_and_rollouts_are_found() {
 }
 
 #[test]
+fn rollout_that_no_node_accepted_is_found() {
+    is_rejected("healthy-rollouts-succeed", 0.0, |record, _| {
+        record.rollouts.push(Rollout { key: "refused".to_owned(), ..Rollout::default() });
+    });
+}
+
+#[test]
 fn failures_without_a_cause_on_the_host_are_found() {
     for state in [CellState::Failed, CellState::Unknown] {
         is_rejected("healthy-rollouts-succeed", 0.0, |record, rng| {

@@ -26,6 +26,7 @@ const APPROVALS_HOLD: &str = "approvals-hold";
 
 pub fn check(record: &FleetRecord) -> Vec<Violation> {
     let mut violations = record.requested.check();
+    violations.extend(unaccepted_rollouts(record));
     violations.extend(unrequested_scripts(record));
     violations.extend(overlaps::check(record));
     violations.extend(record.rollouts.iter().flat_map(|rollout| rollout::check(record, rollout)));
@@ -36,6 +37,15 @@ pub fn check(record: &FleetRecord) -> Vec<Violation> {
 pub fn has_results(record: &FleetRecord) -> bool {
     let has_run = |row: &Row| row.cells.values().any(|cell| cell.execution.is_some());
     record.rollouts.iter().filter_map(|rollout| rollout.table.as_ref()).any(|table| table.values().any(has_run))
+}
+
+/// A client repeats its request until long after the last fault, so a node must have accepted each rollout.
+fn unaccepted_rollouts(record: &FleetRecord) -> impl Iterator<Item = Violation> {
+    record.rollouts.iter().filter(|rollout| rollout.id.is_none()).map(|rollout| {
+        let last = record.requested.requests.iter().rfind(|request| request.call == rollout.key);
+        let history = Vec::from_iter(last.map(|request| format!("{} {:?}", request.ended, request.outcome)));
+        Violation::new(SUCCEED, format!("no node accepted the rollout {}", rollout.key), history)
+    })
 }
 
 /// Looks for scripts on a host that their rollout doesn't have.

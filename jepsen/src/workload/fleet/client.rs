@@ -86,7 +86,7 @@ impl Client<'_> {
         let count = rng.random_range(2..=BATCHES.iter().sum::<usize>());
         let hosts = Vec::from_iter(self.context.ssh_hosts.choose_multiple(rng, count).map(|host| host.name.clone()));
         Rollout {
-            key: format!("{}-{}-{turn}", self.context.tag, self.number),
+            key: format!("{}-fleet-{}-{turn}", self.context.tag, self.number),
             fails_on: hosts.choose(rng).filter(|_| intent == Intent::RollBack).cloned(),
             hosts,
             lines: rng.random_range(LINES),
