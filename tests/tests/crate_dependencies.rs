@@ -134,7 +134,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("test-services", &["model", "store", "domain"]),
     ("test-support", &["model", "expr", "workflow-state", "reference", "servers"]),
     ("e2e", &["servers", "model", "pypi", "reference", "test-support"]),
-    ("jepsen", &["model", "e2e", "reference", "servers"]),
+    ("jepsen", &["model", "api", "e2e", "reference", "servers"]),
     ("benches", &["model", "store", "e2e", "jepsen", "servers", "test-support"]),
 ];
 
