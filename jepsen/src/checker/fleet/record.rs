@@ -56,7 +56,7 @@ pub struct Row {
     pub cells: BTreeMap<Step, Cell>,
 }
 
-/// What Squall says about one script.
+/// The report of Squall about one script.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Cell {
     pub state: CellState,

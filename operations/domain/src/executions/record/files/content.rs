@@ -33,7 +33,7 @@ pub async fn write(
     store(services, record, content).await
 }
 
-/// Like [`write`], for a file of a secret script.
+/// Like [`write()`], for a file of a secret script.
 pub async fn write_secret(
     services: &Services,
     name: &str,
