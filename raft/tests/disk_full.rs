@@ -129,6 +129,28 @@ async fn check(group: &RaftGroup, acknowledged: u64, session: u64) {
     group.shutdown().await;
 }
 
+/// Nodes encrypt secrets and make scripts durable only from a certain version on.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn version_and_refused_certificates_are_known_while_the_log_is_closed() {
+    let Some(disk) = SmallDisk::mount("12m") else { return };
+    let group = RaftGroup::open(options(disk.0.path())).await.unwrap();
+    group.wait_ready(TEST_TIMEOUT).await.unwrap();
+    group.agree("number", digits(1)).await.unwrap();
+    group.refuse_certificates("gone", 100).await.unwrap();
+    let version = group.agreed_version();
+    let _ballast = disk.fill();
+    count_until_full(&group).await;
+    let closed = async {
+        while group.agreed("number").is_some() {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+    };
+    tokio::time::timeout(TEST_TIMEOUT, closed).await.expect("the log must be closed");
+    assert_eq!(group.agreed_version(), version);
+    assert!(group.refused_certificates().contains("gone", 99));
+    group.shutdown().await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_recovers_when_space_returns() {
     let Some(disk) = SmallDisk::mount("12m") else { return };

@@ -82,7 +82,7 @@ impl RaftGroup {
 
     /// Returns the certificates of removed nodes, as far as this node knows them.
     pub fn refused_certificates(&self) -> RefusedCertificates {
-        self.inner.read_state(|state| state.refused_certificates.clone()).unwrap_or_default()
+        self.inner.lasting_facts().refused_certificates
     }
 
     /// Refuses the certificates of a name that were issued before a time, in seconds since 1970.
@@ -90,9 +90,9 @@ impl RaftGroup {
         self.inner.propose(Command::RefuseCertificates { name: name.to_owned(), issued_before }).await.map(drop)
     }
 
-    /// Returns the version of commands that all members have agreed on; 0 before this node has joined a group.
+    /// Returns the version of commands that all members have agreed on. It never falls, even while the log is closed.
     pub fn agreed_version(&self) -> u16 {
-        self.inner.read_state(State::agreed_version).unwrap_or(0)
+        self.inner.read_state(State::agreed_version).unwrap_or(0).max(self.inner.lasting.read().version)
     }
 
     /// Hands over what this node holds, and stops new assignments; the session continues. For a planned stop, call this

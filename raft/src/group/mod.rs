@@ -17,6 +17,7 @@ mod client_calls;
 pub(crate) mod core;
 mod deadlines;
 mod ephemeral;
+mod lasting;
 mod leader_contact;
 mod leases;
 pub(crate) mod membership;
@@ -46,6 +47,7 @@ pub(crate) use leases::LeaseLimits;
 pub use status::Status;
 
 use self::core::Core;
+use self::lasting::LastingFacts;
 use self::leases::{AcceptedRenewal, RelinquishedLeases};
 use self::own_session::accepted_duties;
 use self::runtime::ConsensusRuntime;
@@ -82,6 +84,8 @@ pub(crate) struct Inner {
     pub(crate) cluster: Option<Cluster>,
     /// `None` while the log is being reopened, and after the end.
     core: RwLock<Option<Arc<Core>>>,
+    /// What the cores before the current one have known.
+    lasting: RwLock<LastingFacts>,
     /// Notified of applied entries; survives a replacement of the core.
     notifier: ApplyNotifier,
     renewed: watch::Sender<Option<AcceptedRenewal>>,
@@ -341,6 +345,7 @@ async fn open(options: Options) -> Result<(Arc<Inner>, Option<Server>), RaftErro
         options,
         cluster,
         core: RwLock::new(Some(Arc::new(core))),
+        lasting: RwLock::default(),
         notifier,
         renewed: watch::Sender::default(),
         session: watch::Sender::default(),
@@ -404,14 +409,27 @@ impl Inner {
         self.cluster.as_ref().map(|cluster| &cluster.peers)
     }
 
-    /// Returns the certificates that the group or this node's options refuse; `None` while the log isn't open.
-    pub(crate) fn refused_certificates(&self) -> Option<RefusedCertificates> {
-        let mut refused = self.read_state(|state| state.refused_certificates.clone())?;
+    /// Removes the core, and keeps its lasting facts.
+    fn take_core(&self) -> Option<Arc<Core>> {
+        let facts = self.lasting_facts();
+        *self.lasting.write() = facts;
+        self.core.write().take()
+    }
+
+    fn lasting_facts(&self) -> LastingFacts {
+        let mut facts = self.read_state(LastingFacts::of).unwrap_or_default();
+        facts.merge(&self.lasting.read());
+        facts
+    }
+
+    /// Returns the certificates that the group or this node's options refuse.
+    pub(crate) fn refused_certificates(&self) -> RefusedCertificates {
+        let mut refused = self.lasting_facts().refused_certificates;
         for (name, issued_before) in self.cluster.iter().flat_map(|cluster| cluster.options.refused_certificates.iter())
         {
             refused.refuse(name, issued_before);
         }
-        Some(refused)
+        refused
     }
 
     /// Reads this node's copy of the state; `None` while the log isn't open.

@@ -232,8 +232,7 @@ impl SessionManager {
         self.session.renewed = None;
         *self.inner.trouble.lock() = Some(reason);
         self.inner.revoke_all();
-        let old = self.inner.core.write().take();
-        if let Some(core) = old {
+        if let Some(core) = self.inner.take_core() {
             core.close().await;
         }
         let delay = self.reopen_backoff.next_delay();
@@ -269,7 +268,7 @@ impl SessionManager {
         if self.inner.options.is_ephemeral() && !self.inner.is_removed() {
             super::ephemeral::leave(&self.inner).await;
         }
-        self.inner.core.write().take();
+        self.inner.take_core();
         core.close().await;
     }
 }

@@ -85,9 +85,7 @@ async fn reload_certificates(tls: &Arc<Tls>, inner: &Inner) {
             tracing::warn!("{warning}: see 'Renew cluster certificates' in docs/operations/keys.md");
             next_warning = Instant::now() + WARNING_INTERVAL;
         }
-        if let Some(refused) = inner.refused_certificates() {
-            tls.refuse(refused);
-        }
+        tls.refuse(inner.refused_certificates());
         tokio::time::sleep(RELOAD_INTERVAL).await;
         // A new authority reaches the nodes at different times. Until all have it, only open connections work.
         let must_reconnect = !tls.is_self_issued();

@@ -78,9 +78,7 @@ impl NodeService {
     /// Returns `true` if the certificate of the connection is that of a removed node.
     fn is_removed(&self, connection: &Extensions) -> bool {
         let Some(PeerIdentity { name: Some(name), issued_at }) = connection.get::<PeerIdentity>() else { return false };
-        let cluster = self.0.cluster.as_ref();
-        cluster.is_some_and(|cluster| cluster.options.refused_certificates.contains(name, *issued_at))
-            || self.0.read_state(|state| state.refused_certificates.contains(name, *issued_at)).unwrap_or(false)
+        self.0.refused_certificates().contains(name, *issued_at)
     }
 
     fn require_accepted(&self, connection: &Extensions) -> Result<(), Status> {
