@@ -73,6 +73,11 @@ impl Link {
         self.filter("cut", &[("input", format!("ip saddr {{ {} }}", from.join(", ")))])
     }
 
+    /// Drops all packets that this TCP port of any other host sends to the node.
+    pub fn drop_from_port(&self, port: u16) -> Result<()> {
+        self.filter("cut", &[("input", format!("tcp sport {port}"))])
+    }
+
     /// Drops this percentage of the packets that the node receives and sends.
     pub fn lose(&self, percent: u8) -> Result<()> {
         let chance = format!("numgen random mod 100 < {percent}");

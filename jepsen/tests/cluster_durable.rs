@@ -7,6 +7,7 @@ use e2e::eventually;
 use e2e::rollout::{self, BATCHES, PATCH, ROLL_BACK, Rollout};
 use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 use nix::sys::signal::Signal;
+use serde_json::json;
 use test_support::sshd::Sshd;
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(120);
@@ -71,5 +72,43 @@ async fn rollout_and_rollback_survive_the_loss_of_each_node() -> Result<()> {
         rollout.open(step, third)?;
         rollout.check(&lab.admin(0).await, status, steps).await?;
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rollout_succeeds_if_only_one_node_reaches_the_hosts() -> Result<()> {
+    let config = vec![("ssh", "connect_timeout = \"5s\"".to_owned())];
+    let options = TestClusterOptions { config, ..TestClusterOptions::default() }.with_long_sessions();
+    let Some(lab) = TestCluster::start(options).await? else { return Ok(()) };
+    let address = lab.network.servers();
+    let Some(sshd) = Sshd::with("127.0.0.1", &format!("ListenAddress {address}\nAllowUsers root"), None) else {
+        return Ok(());
+    };
+    let api = lab.admin(0).await;
+    rollout::prepare(&api, &sshd, &address).await?;
+    let cut_off = |node: usize| lab.network.link(node).drop_from_port(sshd.port);
+    cut_off(0)?;
+    cut_off(1)?;
+
+    let rollout = Rollout::start(&api, &sshd, false).await?;
+    rollout.open(PATCH, BATCHES.as_flattened())?;
+    let copy = json!({"source_host": "host:web1", "source": sshd.at("web.pub"), "hosts": "host:web2", "destination": sshd.at("copy")});
+    let mut copies = Vec::new();
+    for _ in &lab.nodes {
+        copies.push(api.run("core.copy", copy.clone()).await?);
+    }
+    for id in copies {
+        let copied = api.finished(&id, TEST_TIMEOUT).await;
+        assert_eq!(copied["status"], "succeeded", "{}", copied["result"]);
+    }
+    // Each batch may wait for both of the nodes that are cut off.
+    api.finished(&rollout.id, 3 * TEST_TIMEOUT).await;
+    rollout.check(&api, "succeeded", &[PATCH]).await?;
+
+    cut_off(2)?;
+    let id = api.run("core.remote", json!({"hosts": "host:web1", "cmd": "true", "durable": true})).await?;
+    let failed = api.finished(&id, TEST_TIMEOUT).await;
+    assert_eq!(failed["status"], "failed");
+    assert!(failed["result"].to_string().contains("No connection within 5 seconds"), "{}", failed["result"]);
     Ok(())
 }

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
+use domain::executions::run::adoption::Departure;
 use domain::secrets::masking::SecretTexts;
 use model::Status;
 use parking_lot::Mutex;
@@ -21,12 +22,6 @@ pub struct Handover {
     after_result: Mutex<Option<Box<dyn AfterResult>>>,
     /// Secrets that the next node couldn't derive, but has to mask: the token, and values that may change.
     pub(crate) secrets: Mutex<SecretTexts>,
-}
-
-/// The decision of a runner to leave its attempt to the next node that takes its job.
-pub(crate) struct Departure {
-    /// A sentence that says why this node can't continue. It is `None` if the node is stopping.
-    pub obstacle: Option<String>,
 }
 
 /// Work that must wait until the attempt's result is stored, because another node would need what it removes.
@@ -64,7 +59,16 @@ impl Handover {
 
     /// Returns the outcome with which a runner leaves the attempt.
     pub(crate) fn leave(&self, obstacle: Option<String>) -> AttemptOutcome {
-        *self.departure.lock() = Some(Departure { obstacle });
+        self.depart(Departure { obstacle, is_unanswered: false })
+    }
+
+    /// Like [`Self::leave`], for an attempt that has started nothing because a host didn't answer.
+    pub(crate) fn leave_unanswered(&self, obstacle: String) -> AttemptOutcome {
+        self.depart(Departure { obstacle: Some(obstacle), is_unanswered: true })
+    }
+
+    fn depart(&self, departure: Departure) -> AttemptOutcome {
+        *self.departure.lock() = Some(departure);
         AttemptOutcome::new(Status::Running, Value::Null)
     }
 

@@ -39,6 +39,8 @@ impl Namespaces {
         options.config.push(("content", format!("packs_dirs = [\"{}\"]", packs.display())));
         // Every tick counts, also those due while all nodes are down. A slow machine may need a minute to start them.
         options.config.push(("timers", "catch_up_window = \"10m\"".to_owned()));
+        // Shorter than most partitions, so that a node that is cut off from the hosts gives up its logins.
+        options.config.push(("ssh", "connect_timeout = \"4s\"".to_owned()));
         // A former release may not know this setting.
         if options.bin_dir == next_bin_dir {
             options.config.push(("node", SHORT_RESTART_WAIT.to_owned()));

@@ -73,6 +73,9 @@ pub async fn on_hosts(run: &Attempt<'_>, hosts: Vec<Destination>, task: HostTask
         Ok(outcomes) => outcomes,
         Err(Left(obstacle)) => return handover.leave(obstacle),
     };
+    if let Some(left) = super::first_login::leave_if_unanswered(run, &task.record, task.is_step()) {
+        return left;
+    }
     if task.is_durable {
         handover.after_result(Box::new(cleanup));
     }

@@ -15,6 +15,7 @@ pub mod download;
 pub mod durable;
 pub mod exec;
 pub mod fan_out;
+mod first_login;
 pub mod fish;
 pub mod greeting;
 pub mod host_log;

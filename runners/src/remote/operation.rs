@@ -14,11 +14,12 @@ use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
 use super::fan_out::{combine, is_canceled_by_timeout};
+use super::first_login;
 use super::host_log::HostLog;
 use super::outcome::{CommandEnd, HostOutcome};
 use super::progress::Progress;
 use super::record::{Content, HostRecord};
-use super::ssh::{Destination, Route};
+use super::ssh::{ConnectError, Connection, Destination, Reuse, Route};
 use crate::runner::{Attempt, AttemptError, AttemptOutcome};
 use crate::shell::execute::text;
 use crate::stop::StopReason;
@@ -84,6 +85,11 @@ impl<'a> Operation<'a> {
         text(&self.run.parameters.runner, "sudo_password")
     }
 
+    /// Logs in to a host on which the operation has changed nothing.
+    pub async fn log_in(&self, host: &str, route: &Route, reuse: Reuse) -> Result<Connection, ConnectError> {
+        first_login::connect(self.run, &self.record, host, route, reuse).await
+    }
+
     /// Adds a line to the live output.
     pub fn say(&self, host: &str, line: &str) {
         let mut log = HostLog::new(&self.run.live, (self.hosts.len() > 1).then_some(host));
@@ -145,6 +151,9 @@ impl<'a> Operation<'a> {
                 done = &mut running => break done,
             }
         };
+        if let Some(left) = first_login::leave_if_unanswered(run, &self.record, false) {
+            return left;
+        }
         done.sort_by_key(|(at, ..)| *at);
         let outcomes = Vec::from_iter(done.into_iter().map(|(_, key, outcome)| (key, outcome)));
         if outcomes.is_empty() {

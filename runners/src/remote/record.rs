@@ -83,6 +83,8 @@ struct State {
     /// Set for a durable attempt.
     content: Option<Content>,
     is_restored: bool,
+    /// A sentence about a host that hasn't answered its [first login](super::first_login). It isn't stored.
+    silence: Option<String>,
     progress: BTreeMap<String, HostProgress>,
     /// Set while `progress` has changes that no write has been begun for.
     has_new_progress: bool,
@@ -170,6 +172,23 @@ impl HostRecord {
     pub fn has_lost_command(&self, host: &str, is_step: bool) -> bool {
         let state = self.state.lock();
         state.plain.contains_key(host) || (state.unproven.contains(host) && !is_step)
+    }
+
+    /// Returns `true` if it is certain that nothing has started on any host. See [`Self::has_lost_command`] for `is_step`.
+    pub fn is_untouched(&self, is_step: bool) -> bool {
+        let state = self.state.lock();
+        state.started.is_empty()
+            && state.plain.is_empty()
+            && state.notes.is_empty()
+            && (is_step || state.unproven.is_empty())
+    }
+
+    pub fn silence(&self) -> Option<String> {
+        self.state.lock().silence.clone()
+    }
+
+    pub fn set_silence(&self, sentence: String) {
+        self.state.lock().silence = Some(sentence);
     }
 
     /// Returns the node that has started a command which can't be followed.

@@ -1,14 +1,14 @@
 //! The pool's side of an attempt that passes between nodes.
 
 use domain::DomainError;
-use domain::executions::run::adoption;
+use domain::executions::run::adoption::{self, Departure};
+use domain::executions::run::reach;
 use domain::executions::start::refusal_of_late_start;
 use model::execution::remote_work::{HOSTS_FIELD, with_warning};
 use model::{Execution, Status, Versioned};
 use serde_json::json;
 
 use super::{Shared, until_store_answers};
-use crate::handover::Departure;
 use crate::runner::{AttemptError, AttemptOutcome};
 use crate::stop::{StopReason, StopReceiver};
 
@@ -18,6 +18,13 @@ pub fn begin(shared: &Shared, claimed: &Execution, stop: &StopReceiver) {
     if claimed.adoptable && claimed.status == Status::Canceling {
         shared.running.stop(claimed.id, StopReason::Cancel);
     }
+}
+
+/// Leaves an attempt at once if this node has failed to reach its hosts, and another node has yet to try.
+pub fn pass_on(shared: &Shared, claimed: &Execution, stop: &StopReceiver) -> Option<AttemptOutcome> {
+    let obstacle = claimed.remote_work.as_ref()?.obstacle.as_ref()?;
+    (reach::has_tried(claimed) && reach::has_candidate(&shared.services, claimed))
+        .then(|| stop.handover().leave(Some(obstacle.clone())))
 }
 
 /// Fails if an adopted attempt has yet to start anything, and wouldn't be allowed to now.
@@ -46,7 +53,7 @@ pub fn after_error(shared: &Shared, claimed: &Execution, stop: &StopReceiver, er
 
 pub async fn leave(shared: &Shared, claimed: &Versioned<Execution>, stop: &StopReceiver, departure: Departure) {
     let obstacle = departure.obstacle.as_deref();
-    match until_store_answers(stop, || Box::pin(adoption::leave(&shared.services, claimed, obstacle))).await {
+    match until_store_answers(stop, || Box::pin(adoption::leave(&shared.services, claimed, &departure))).await {
         Some(Ok(())) => tracing::info!(obstacle, "left to the next runner; its scripts continue"),
         None | Some(Err(DomainError::Superseded(_))) => tracing::info!("another runner continues it"),
         Some(Err(error)) => tracing::warn!(%error, "the execution is left to recovery"),

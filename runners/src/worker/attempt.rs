@@ -242,6 +242,9 @@ async fn run_and_finish(
     let secrets = Arc::<Mutex<SecretTexts>>::default();
     let mut last_output = LastOutput::default();
     let attempt = async {
+        if let Some(left) = adoption::pass_on(shared, claimed, &stop) {
+            return Ok(left);
+        }
         Box::pin(adoption::require_startable(shared, claimed, &stop)).await?;
         let external = prefetched.into_secrets(shared, claimed, &stop).await?;
         let outcome = attempt(shared, claimed, &external, stop.clone(), &secrets, &mut last_output).await;

@@ -41,6 +41,9 @@ pub struct RemoteWork {
     /// A sentence that says why no runner follows its scripts at present.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub obstacle: Option<String>,
+    /// Set once a runner has left the attempt because a host didn't answer it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reach_search: Option<ReachSearch>,
     /// Number of runners that were lost with the attempt before any of them had recorded a host.
     #[serde(default, skip_serializing_if = "super::is_default")]
     pub early_losses: u32,
@@ -50,6 +53,14 @@ pub struct RemoteWork {
     /// For a command on several hosts: the hosts whose turn has come. It lags behind them, and only serves to show them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub progress: BTreeMap<String, HostProgress>,
+}
+
+/// The search for a node that reaches the hosts of an attempt that has started nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReachSearch {
+    /// The nodes that have tried in vain.
+    pub nodes: BTreeSet<String>,
+    pub until: Timestamp,
 }
 
 /// The state of one host while a command is still running on others.

@@ -81,7 +81,7 @@ impl<'a> Source<'a> {
     }
 
     async fn connect(&self) -> Result<Connection, CommandEnd> {
-        let connected = Box::pin(self.operation.run.host.ssh.connect(&self.route, Reuse::Never)).await;
+        let connected = self.operation.log_in(&self.host, &self.route, Reuse::Never).await;
         connected.map_err(|error| self.failure(&format!("The login has failed: {error}")))
     }
 

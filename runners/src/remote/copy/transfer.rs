@@ -126,7 +126,7 @@ impl Transfer<'_> {
 
     async fn start_receiver(&self, route: &Route, size: u64, mode: u32) -> Result<Receiver, CommandEnd> {
         let Self { operation, host, .. } = *self;
-        let connected = Box::pin(operation.run.host.ssh.connect(route, Reuse::Never)).await;
+        let connected = operation.log_in(host, route, Reuse::Never).await;
         let connection = connected.map_err(|error| CommandEnd::Unreachable(unreachable(host, &error.to_string())))?;
         // The name includes the host, because several hosts may share the destination directory.
         let prefix = format!(".st2-{}-{}", operation.run.execution.id, Id::of_content(host.as_bytes()));

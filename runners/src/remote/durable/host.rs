@@ -14,6 +14,7 @@ use super::settle::Settled;
 use super::started::{Form, StartedScript};
 use crate::live_output::STREAM_LIMIT;
 use crate::remote::exec::{HostSession, UngreetedCommand};
+use crate::remote::first_login;
 use crate::remote::host_task::HostRunner;
 use crate::remote::outcome::{CommandEnd, HostOutcome, unreachable};
 use crate::remote::ssh::{ConnectError, Connection};
@@ -154,20 +155,18 @@ impl<'a> DurableHost<'a> {
     /// Returns `None` if the execution is stopped before the script has started.
     async fn connect(&mut self) -> Option<Result<Connection, ConnectError>> {
         let Sweep { client, route, proof, .. } = self.sweep;
-        let connecting = Box::pin(client.connect(route, self.runner.task.reuse));
+        let HostRunner { run, task, .. } = *self.runner;
         if self.started.is_some() {
-            return Some(connecting.await);
+            return Some(Box::pin(client.connect(route, task.reuse)).await);
         }
         let stop = &self.runner.limits.stop;
         // Only a host that has greeted has a spare channel. A launch can be repeated, so it is its own test of the connection.
-        if let Some(kept) =
-            (!stop.is_cancelled()).then(|| client.take_with_spare(route, self.runner.task.reuse)).flatten()
-        {
+        if let Some(kept) = (!stop.is_cancelled()).then(|| client.take_with_spare(route, task.reuse)).flatten() {
             proof.give();
             self.is_connection_unconfirmed = true;
             return Some(Ok(kept));
         }
-        stop.run_until_cancelled(connecting).await
+        stop.run_until_cancelled(first_login::connect(run, &task.record, self.host, route, task.reuse)).await
     }
 
     /// Does all that is left to do on this connection.

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::visit::{HostState, VisitError, Visitor};
 use crate::remote::operation::{OUTER_TIMEOUT, Operation};
 use crate::remote::outcome::{CommandEnd, HostOutcome, unreachable};
-use crate::remote::ssh::{ConnectError, Route};
+use crate::remote::ssh::{ConnectError, Reuse, Route};
 
 const BOOT_ID_FILE: &str = "/proc/sys/kernel/random/boot_id";
 const MIN_BACKOFF: Duration = Duration::from_millis(250);
@@ -70,7 +70,7 @@ impl<'a> HostReboot<'a> {
     async fn begin(&mut self) -> Result<(String, Result<HostState, VisitError>), CommandEnd> {
         let Self { operation, host, visitor, .. } = *self;
         let read = async {
-            let connected = visitor.connect().await;
+            let connected = operation.log_in(host, visitor.route, Reuse::Renew).await;
             let connection =
                 connected.map_err(|error| CommandEnd::Unreachable(unreachable(host, &error.to_string())))?;
             match visitor.ask(&connection, "", false).await {

@@ -54,6 +54,17 @@ impl ConnectError {
         matches!(self.root(), Self::HostKey(_) | Self::Refused { .. } | Self::OutdatedCertificate(_) | Self::Expelled)
     }
 
+    /// Returns `true` if no answer has arrived. The fault may then lie in this node's own network.
+    pub fn is_silence(&self) -> bool {
+        use io::ErrorKind::{HostUnreachable, NetworkDown, NetworkUnreachable, TimedOut};
+        match self.root() {
+            Self::Io(error) | Self::Ssh(russh::Error::IO(error)) => {
+                matches!(error.kind(), HostUnreachable | NetworkDown | NetworkUnreachable | TimedOut)
+            }
+            other => matches!(other, Self::TimedOut(_) | Self::Ssh(russh::Error::KeepaliveTimeout)),
+        }
+    }
+
     /// Returns `true` if the host was reached, and the connection broke off during the login.
     pub fn is_cut_off(&self) -> bool {
         use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};

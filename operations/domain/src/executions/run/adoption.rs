@@ -36,11 +36,23 @@ pub fn offer(execution: &mut Execution, now: Timestamp) -> bool {
     execution.awaits_adoption()
 }
 
-/// Leaves an attempt to another runner. `obstacle` says why this runner can't continue. It is `None` if the runner is
-/// stopping.
-pub async fn leave(services: &Services, claimed: &Versioned<Execution>, obstacle: Option<&str>) -> Result<()> {
+/// The decision of a runner to leave its attempt to the next node that takes its job.
+#[derive(Debug, Default)]
+pub struct Departure {
+    /// A sentence that says why this node can't continue. It is `None` if the node is stopping.
+    pub obstacle: Option<String>,
+    /// Set if nothing has started, because a host [didn't answer](super::reach) this node.
+    pub is_unanswered: bool,
+}
+
+/// Leaves an attempt to another runner.
+pub async fn leave(services: &Services, claimed: &Versioned<Execution>, departure: &Departure) -> Result<()> {
+    let obstacle = departure.obstacle.as_deref();
     let left = update_known(services, claimed, |execution, now| {
         require_attempt(execution, claimed)?;
+        if departure.is_unanswered {
+            super::reach::note_failure(execution, now);
+        }
         release(execution, if obstacle.is_some() { now.saturating_add(RETRY_DELAY) } else { now });
         // Even an empty record tells the next runner that it isn't the first.
         let work = execution.remote_work.get_or_insert_default();

@@ -10,6 +10,7 @@ pub mod finish;
 mod job_reruns;
 pub mod output;
 pub mod post_run;
+pub mod reach;
 pub mod remote_work;
 pub(crate) mod retry_policy;
 pub mod rule_keys;

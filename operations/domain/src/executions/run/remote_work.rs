@@ -26,7 +26,8 @@ pub async fn record(
 ) -> Result<()> {
     let replaced = update(services, claimed.id, |execution, _| {
         require_attempt(execution, claimed)?;
-        execution.remote_work = Some(Box::new(work.clone()));
+        let reach_search = execution.remote_work.take().and_then(|former| former.reach_search);
+        execution.remote_work = Some(Box::new(RemoteWork { reach_search, ..work.clone() }));
         execution.adoptable = work.follow_until.is_some();
         if execution.adoptable {
             add_texts(services, execution, secrets)?;
