@@ -74,11 +74,15 @@ impl Turn {
     /// Releases this node's turn, if it has one: that of its previous run, or one that it couldn't use. Must be repeated,
     /// because a request that has timed out may still be granted.
     pub async fn release(&self) {
-        if self.holder().await.is_some_and(|(holder, _)| holder == self.node)
+        if self.is_own().await
             && let Err(error) = self.group.release(KEY, &self.node).await
         {
             tracing::debug!(%error, "the turn to restart isn't released yet");
         }
+    }
+
+    pub async fn is_own(&self) -> bool {
+        self.holder().await.is_some_and(|(holder, _)| holder == self.node)
     }
 
     async fn holder(&self) -> Option<(String, Grant)> {

@@ -20,6 +20,8 @@ use crate::upkeep::warnings::Warnings;
 const REQUEST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 const PEER_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Time for which a restarted node keeps its turn. Load balancers take a node back only after it has passed several health checks.
+const BALANCER_DELAY: Duration = Duration::from_secs(3);
 /// Number of running actions that are named.
 const MAX_NAMED: usize = 10;
 /// Younger actions aren't named, so that short ones don't change the status all the time.
@@ -61,6 +63,9 @@ impl Restarts {
 
     /// Returns once a restart is wanted, no action runs, none can start, and the node has the turn.
     pub async fn until_due(&mut self) {
+        if self.turn.is_own().await {
+            sleep(BALANCER_DELAY).await;
+        }
         loop {
             sleep(REQUEST_CHECK_INTERVAL).await;
             self.turn.release().await;
