@@ -57,7 +57,7 @@ pub async fn known_as(services: &Services, texts: &[&str]) -> Result<HostsByName
     }
     let mut found = HostsByName::new();
     if !addresses.is_empty() {
-        let directory = services.catalog.host_directory().await?;
+        let directory = services.catalog.current_host_directory().await?;
         let names = addresses.iter().filter_map(|address| directory.unusual.get(address)).flatten();
         found = named(services, names.map(String::as_str).collect()).await?;
     }

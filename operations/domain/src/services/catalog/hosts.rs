@@ -33,6 +33,14 @@ impl Catalog {
         Ok(summary.unwrap_or_default())
     }
 
+    /// Like [`Self::host_directory`], but reads the store while changes by other nodes may have been missed.
+    pub async fn current_host_directory(&self) -> Result<Arc<HostDirectory>, StoreError> {
+        if self.may_be_stale() {
+            return Ok(Arc::new(HostDirectory::read(&*self.store).await?));
+        }
+        self.host_directory().await
+    }
+
     /// Returns all hosts. Their trusted keys may be out of date.
     pub async fn host_directory(&self) -> Result<Arc<HostDirectory>, StoreError> {
         let load = async { Ok(Some(Arc::new(HostDirectory::read(&*self.store).await?))) };
