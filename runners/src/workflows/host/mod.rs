@@ -1,5 +1,7 @@
 //! The workflow engine's access to executions and the datastore.
 
+mod forwarding;
+
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -8,12 +10,10 @@ use domain::cluster::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
 use domain::executions::admit::hosts::protection::left_out;
 use domain::executions::admit::used_settings;
-use domain::executions::control::cancel::cancel_task;
-use domain::executions::control::hold;
 use domain::executions::record::secret_results::{self, Reader};
 use domain::executions::run::workflow_config::{config_for_tasks, has_secrets};
 use domain::executions::show::view;
-use domain::executions::wait::{inquiry, window};
+use domain::executions::wait::window;
 use domain::executions::{self, Outcome};
 use domain::secrets::masking::SecretTexts;
 use domain::services::catalog::Plan;
@@ -21,7 +21,7 @@ use domain::storage::conflict_retries::ConflictRetries;
 use domain::{DomainError, Services, rendering};
 use expr::{DecryptError, KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
-use model::execution::{CancelMode, PauseOrigin};
+use model::execution::CancelMode;
 use model::{
     Execution, ExecutionContext, GuardOutcome, Id, Json, Object, OwnedPrincipal, Principal, Resource as _, Status,
     Timestamp, Versioned, WorkflowRevisions,
@@ -35,14 +35,13 @@ use workflow::engine::{
 };
 use workflow::orquesta::{CleanupSection, ErrorEntry};
 use workflow_state::WorkflowState;
-use workflow_state::limits::MAX_PAGE;
 
-use super::control::{control_request, skips_cleanup};
+use super::control::skips_cleanup;
 use super::interim_result::InterimResult;
 use super::launch::admit_task;
 use super::nesting::trimmed;
 use super::parents::{MEMORY_TIMEOUT, Parent, Parents};
-use super::{domain_error, notices, reconcile};
+use super::{notices, reconcile};
 
 #[derive(Debug)]
 pub struct NodeHost {
@@ -181,111 +180,6 @@ impl NodeHost {
         let attempt = u32::try_from(execution.log.len()).unwrap_or(u32::MAX);
         let message = message::status(execution.id, attempt, execution.status.into(), None, at);
         self.state.deliver(above, &message).await.map(drop).map_err(failed)
-    }
-
-    /// Passes a pause or resume on to a task. One that hasn't started is held or released, and a workflow gets the request.
-    async fn forward_pause(
-        &self,
-        workflow: Id,
-        task: Versioned<Execution>,
-        request: &ControlRequest,
-    ) -> Result<(), DomainError> {
-        let is_pause = request.operation == ControlOperation::Pause;
-        if hold::can_be_held(&task) {
-            let task = hold::review(&self.services, &task).await?;
-            if task.is_held {
-                return self.report_held(workflow, task.id, request).await;
-            }
-        }
-        if !task.action_is_workflow {
-            return Ok(());
-        }
-        let changed = executions::update(&self.services, task.id, |execution, now| {
-            if execution.status.is_completed() || !execution.workflow_revisions.accept_parent(request.revision) {
-                return Ok(false);
-            }
-            let steps: &[Status] = match execution.status {
-                Status::Running | Status::Paused | Status::Resuming if is_pause => &[Status::Pausing],
-                // A caller can't end the pause of another team.
-                _ if execution.pause == Some(PauseOrigin::User) && execution.is_called_by_other_team() => &[],
-                Status::Paused => &[Status::Resuming],
-                Status::Pausing if !is_pause && execution.pause.is_some() => &[Status::Paused, Status::Resuming],
-                _ => &[],
-            };
-            take_steps(execution, steps, now)?;
-            match execution.status {
-                Status::Pausing if is_pause => execution.pause = execution.pause.or(Some(PauseOrigin::Parent)),
-                Status::Resuming => execution.pause = None,
-                _ => {}
-            }
-            Ok(true)
-        });
-        self.store_control_request(&changed.await?.doc).await
-    }
-
-    /// Passes a pause on to a task whose launch is still under way. It will be held when a runner is about to claim it.
-    async fn forward_pause_early(&self, workflow: Id, task: Id, request: &ControlRequest) -> Result<(), DomainError> {
-        let Some(head) = self.state.head(workflow).await.map_err(domain_error)? else { return Ok(()) };
-        if hold::holds_tasks(&self.services, head.execution).await? {
-            self.report_held(workflow, task, request).await?;
-        }
-        Ok(())
-    }
-
-    async fn report_held(&self, workflow: Id, task: Id, request: &ControlRequest) -> Result<(), DomainError> {
-        let held = message::held(task, &format!("pause@{}", request.revision), self.services.now());
-        self.state.deliver(workflow, &held).await.map(drop).map_err(domain_error)
-    }
-
-    /// Puts what an execution's status asks of its workflow into the inbox, for the loop of an engine. Applying it here,
-    /// within a step of the parent, would take a further piece of the stack for each level of nesting.
-    async fn store_control_request(&self, execution: &Execution) -> Result<(), DomainError> {
-        let request = control_request(&self.services, &*self.state, execution).await?;
-        let Some((workflow, message)) = request else { return Ok(()) };
-        self.state.deliver(workflow, &message).await.map(drop).map_err(domain_error)
-    }
-
-    /// Returns the execution of a workflow that cancels tasks.
-    async fn canceling_parent(
-        &self,
-        workflow: Id,
-        request: &ControlRequest,
-    ) -> Result<Option<Box<Execution>>, HostError> {
-        if request.operation != ControlOperation::Cancel {
-            return Ok(None);
-        }
-        let Some(head) = self.state.head(workflow).await.map_err(failed)? else { return Ok(None) };
-        Ok(self.execution(head.execution).await?.map(|parent| Box::new(parent.doc)))
-    }
-
-    /// Returns `true` if the request for an execution is still in the workflow's outbox.
-    async fn is_launching(&self, workflow: Id, task: Id) -> Result<bool, HostError> {
-        Ok(self.state.outbox(workflow, MAX_PAGE).await.map_err(failed)?.iter().any(|entry| entry.launch.id == task))
-    }
-
-    /// Stops a child execution in this mode, or in that of its workflow if that is stronger.
-    async fn stop(
-        &self,
-        parent: Option<&Execution>,
-        execution: &Execution,
-        mode: CancelMode,
-    ) -> Result<(), DomainError> {
-        let mode = parent.map_or(mode, |parent| parent.cancel_mode.max(mode));
-        let stopped = match execution.status {
-            // The response is no longer needed.
-            Status::Pending => inquiry::complete(&self.services, execution, Status::Canceled, None).await.map(drop),
-            // Plain actions that are running may finish.
-            Status::Running if mode == CancelMode::Graceful && !execution.action_is_workflow => Ok(()),
-            _ => match Box::pin(cancel_task(&self.services, parent, execution, mode)).await {
-                // Even if nothing has changed: an earlier call may have failed after it had stored the status.
-                Ok(canceled) => self.store_control_request(&canceled).await,
-                Err(error) => Err(error),
-            },
-        };
-        match stopped {
-            Err(DomainError::Superseded(_) | DomainError::NotFound(_)) => Ok(()),
-            stopped => stopped,
-        }
     }
 
     /// Records the origin of a workflow's result for its parent. If the workflow has untrusted parameters, the parent
