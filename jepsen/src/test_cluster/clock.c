@@ -24,6 +24,9 @@ struct setting {
 };
 
 static const volatile struct setting *setting;
+// The node's process, and the value of LD_PRELOAD with which it was started.
+static pid_t node;
+static const char *preload;
 
 __attribute__((constructor)) static void open_setting(void) {
     const char *path = getenv("LAB_CLOCK");
@@ -36,8 +39,18 @@ __attribute__((constructor)) static void open_setting(void) {
         setting = mapped == MAP_FAILED ? NULL : mapped;
         close(file);
     }
+    node = getpid();
+    preload = getenv("LD_PRELOAD");
     // Actions and sensors keep the machine's clock.
     unsetenv("LD_PRELOAD");
+}
+
+// For `squall restart`, the node replaces its own program, which must load this library again.
+int execvp(const char *file, char *const arguments[]) {
+    if (preload != NULL && getpid() == node) {
+        setenv("LD_PRELOAD", preload, 1);
+    }
+    return execvpe(file, arguments, environ);
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {
