@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use model::{Clock, SystemClock};
 use serde::Deserialize;
 use serde_json::json;
 use servers::Process;
@@ -19,6 +21,7 @@ const VARIABLE: &str = "SQUALL_TEST_BIN_PROMETHEUS";
 const INTERVAL: Duration = Duration::from_secs(1);
 const START_TIMEOUT: Duration = Duration::from_secs(90);
 const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
+const NO_TARGETS_ALERT: &str = "SquallMetricsAbsent";
 const FIRING: &str = r#"ALERTS{alertstate="firing"}"#;
 
 /// A running Prometheus. It ends when this value is dropped.
@@ -28,6 +31,8 @@ pub struct Prometheus {
     client: reqwest::Client,
     targets: usize,
     started: Instant,
+    /// The time from which it has scraped each node.
+    scraping_since: OnceLock<Micros>,
 }
 
 #[derive(Deserialize)]
@@ -84,6 +89,7 @@ impl Prometheus {
             client: reqwest::Client::builder().no_proxy().timeout(QUERY_TIMEOUT).build()?,
             targets: targets.len(),
             started: Instant::now(),
+            scraping_since: OnceLock::new(),
         })
     }
 
@@ -93,6 +99,7 @@ impl Prometheus {
         loop {
             let scraped = self.query("max_over_time(up[1h]) == 1").await.map(|nodes| nodes.len());
             if scraped.as_ref().is_ok_and(|nodes| *nodes == self.targets) {
+                self.scraping_since.get_or_init(|| SystemClock.now().as_micros());
                 return Ok(());
             }
             ensure!(Instant::now() < end, "Prometheus hasn't scraped all nodes within {START_TIMEOUT:?}: {scraped:?}");
@@ -109,6 +116,10 @@ impl Prometheus {
     pub async fn history(&self) -> Result<Vec<Alert>> {
         let range = (self.started.elapsed() + QUERY_TIMEOUT).as_secs();
         let mut alerts: Vec<Alert> = self.query(&format!("{FIRING}[{range}s]")).await?.iter().flat_map(spans).collect();
+        // Prometheus takes five seconds to find its targets, which is about as long as this rule waits here.
+        alerts.retain(|alert| {
+            alert.name != NO_TARGETS_ALERT || self.scraping_since.get().is_none_or(|since| alert.from > *since)
+        });
         alerts.sort_by_key(|alert| alert.from);
         Ok(alerts)
     }
