@@ -29,7 +29,7 @@ ONLY ?=
 export RESUME ?=
 
 # The checks of jepsen/lab/checks that `make test-hosts` runs.
-CHECKS ?= single patch cluster coldstart failover recover grow operate servers mongodb rabbitmq
+CHECKS ?= single patch certificate cluster coldstart failover recover grow operate servers mongodb rabbitmq
 
 # What `make bench` measures, such as `latency cluster-failover`; by default the main figures.
 PARTS ?=

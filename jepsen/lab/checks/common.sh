@@ -56,3 +56,12 @@ runs_an_action() { # number of the host
         on "$1" 'st2 login st2admin -w -p "$(cat /var/lib/squall/admin-password)" >/dev/null &&
             timeout 60 st2 run core.local cmd="id -un" | grep "stdout: stanley"'
 }
+
+# Saves the blocks of a recipe that begin with a file's name.
+write_pack() { # page, directory
+    awk -v pack="$2" '
+        /^```/ { file = ""; first = /^```(yaml|text)/; next }
+        first && /^# / { file = pack "/" $2; system("mkdir -p $(dirname " file ")") }
+        { first = 0 }
+        file { print >file }' "$lab/../../docs/recipes/$1"
+}

@@ -9,15 +9,6 @@
 web=(2 3 4)
 work=$(mktemp -d)
 
-# Saves the blocks of a recipe that begin with a file's name.
-write_pack() { # page, directory
-    awk -v pack="$2" '
-        /^```/ { file = ""; first = /^```(yaml|text)/; next }
-        first && /^# / { file = pack "/" $2; system("mkdir -p $(dirname " file ")") }
-        { first = 0 }
-        file { print >file }' "$lab/../../docs/recipes/$1"
-}
-
 release() { # version
     local host
     for host in "${web[@]}"; do offer_packages "$host" "$1"; done
