@@ -78,6 +78,11 @@ impl Link {
         self.filter("cut", &[("input", format!("tcp sport {port}"))])
     }
 
+    /// Like [`drop_from_port`](Self::drop_from_port), but keeps the connections that are open.
+    pub fn drop_new_connections_to_port(&self, port: u16) -> Result<()> {
+        self.filter("cut", &[("input", format!("tcp sport {port} tcp flags & syn == syn"))])
+    }
+
     /// Drops this percentage of the packets that the node receives and sends.
     pub fn lose(&self, percent: u8) -> Result<()> {
         let chance = format!("numgen random mod 100 < {percent}");

@@ -87,8 +87,12 @@ async fn rollout_succeeds_if_only_one_node_reaches_the_hosts() -> Result<()> {
     let api = lab.admin(0).await;
     rollout::prepare(&api, &sshd, &address).await?;
     let cut_off = |node: usize| lab.network.link(node).drop_from_port(sshd.port);
-    cut_off(0)?;
-    cut_off(1)?;
+    // The node that enqueues an attempt again is the first to get its job, so it must be one that can't continue it.
+    let recovering = eventually("a node recovers work", TEST_TIMEOUT, || lab.holder(&api, "backup-scheduler")).await;
+    let first = (recovering + 1) % lab.nodes.len();
+    let second = (recovering + 2) % lab.nodes.len();
+    cut_off(recovering)?;
+    cut_off(second)?;
 
     let rollout = Rollout::start(&api, &sshd, false).await?;
     rollout.open(PATCH, BATCHES.as_flattened())?;
@@ -105,7 +109,19 @@ async fn rollout_succeeds_if_only_one_node_reaches_the_hosts() -> Result<()> {
     api.finished(&rollout.id, 3 * TEST_TIMEOUT).await;
     rollout.check(&api, "succeeded", &[PATCH]).await?;
 
-    cut_off(2)?;
+    let cmd = format!("touch {0}; while [ -e {0} ]; do sleep 0.1; done", sshd.at("started").display());
+    let id = api.run("core.remote", json!({"hosts": "host:web1", "cmd": cmd, "durable": true, "timeout": 600})).await?;
+    eventually("the script runs", TEST_TIMEOUT, || async { sshd.at("started").exists().then_some(()) }).await;
+    // Its node must learn that the connection has ended, but can't open another.
+    lab.network.link(first).drop_new_connections_to_port(sshd.port)?;
+    lab.network.link(second).heal();
+    sshd.drop_connections();
+    std::fs::remove_file(sshd.at("started"))?;
+    assert_eq!(api.finished(&id, 3 * TEST_TIMEOUT).await["status"], "succeeded");
+
+    lab.network.link(first).heal();
+    cut_off(first)?;
+    cut_off(second)?;
     let id = api.run("core.remote", json!({"hosts": "host:web1", "cmd": "true", "durable": true})).await?;
     let failed = api.finished(&id, TEST_TIMEOUT).await;
     assert_eq!(failed["status"], "failed");

@@ -2,7 +2,6 @@
 
 use domain::DomainError;
 use domain::executions::run::adoption::{self, Departure};
-use domain::executions::run::reach;
 use domain::executions::start::refusal_of_late_start;
 use model::execution::remote_work::{HOSTS_FIELD, with_warning};
 use model::{Execution, Status, Versioned};
@@ -18,13 +17,6 @@ pub fn begin(shared: &Shared, claimed: &Execution, stop: &StopReceiver) {
     if claimed.adoptable && claimed.status == Status::Canceling {
         shared.running.stop(claimed.id, StopReason::Cancel);
     }
-}
-
-/// Leaves an attempt at once if this node has failed to reach its hosts, and another node has yet to try.
-pub fn pass_on(shared: &Shared, claimed: &Execution, stop: &StopReceiver) -> Option<AttemptOutcome> {
-    let obstacle = claimed.remote_work.as_ref()?.obstacle.as_ref()?;
-    (reach::has_tried(claimed) && reach::has_candidate(&shared.services, claimed))
-        .then(|| stop.handover().leave(Some(obstacle.clone())))
 }
 
 /// Fails if an adopted attempt has yet to start anything, and wouldn't be allowed to now.

@@ -191,9 +191,13 @@ pub async fn serve_offer(shared: Arc<Shared>, mut offer: Offer, _slot: OwnedSema
     }
 }
 
+fn is_for_another_node(shared: &Shared, execution: &Execution) -> bool {
+    lacks_python(shared, execution) || executions::run::reach::is_for_another_node(&shared.services, execution)
+}
+
 /// Returns `true` if an execution needs Python, which this node lacks and another one of its pool has. If none has, it
 /// fails here with that reason.
-fn is_for_another_node(shared: &Shared, execution: &Execution) -> bool {
+fn lacks_python(shared: &Shared, execution: &Execution) -> bool {
     !shared.host.options.has_python
         && shared.registry.get(&execution.action, &execution.runner_type).is_some_and(|runner| runner.needs_python())
         && shared.services.nodes.as_ref().is_some_and(|nodes| nodes.has_python_runner(&execution.pool))
@@ -242,9 +246,6 @@ async fn run_and_finish(
     let secrets = Arc::<Mutex<SecretTexts>>::default();
     let mut last_output = LastOutput::default();
     let attempt = async {
-        if let Some(left) = adoption::pass_on(shared, claimed, &stop) {
-            return Ok(left);
-        }
         Box::pin(adoption::require_startable(shared, claimed, &stop)).await?;
         let external = prefetched.into_secrets(shared, claimed, &stop).await?;
         let outcome = attempt(shared, claimed, &external, stop.clone(), &secrets, &mut last_output).await;

@@ -1,6 +1,6 @@
-//! Decides whether an attempt goes to another node because a host doesn't answer this one.
+//! Decides whether an attempt goes to another node because this one can't reach its hosts.
 //!
-//! The node may be the one that is cut off. So the other nodes of the pool try too, before the host counts as unreachable.
+//! The node may be the one that is cut off. So the other nodes of the pool try too, before a host counts as unreachable.
 
 use std::time::Duration;
 
@@ -11,10 +11,27 @@ use crate::Services;
 
 /// Time in which the other nodes get their turns. No node can choose who takes a job, so this may end the search early.
 const SEARCH_TIME: Duration = Duration::from_secs(60);
+/// Time for which a node leaves a started script to the others, which may all be busy, before it tries again itself.
+const OFFER_TIME: Duration = Duration::from_secs(10);
 
-/// Returns `true` if the attempt's holder has already failed to reach its hosts.
-pub fn has_tried(claimed: &Execution) -> bool {
-    search_of(claimed).zip(claimed.claim.as_ref()).is_some_and(|(search, claim)| search.nodes.contains(&claim.node))
+/// Returns `true` if this node should return an attempt's job, because it has left the attempt and another node may get further.
+/// Otherwise the node that enqueues the job would always take it too.
+pub fn is_for_another_node(services: &Services, execution: &Execution) -> bool {
+    let has_obstacle = execution.remote_work.as_ref().is_some_and(|work| work.obstacle.is_some());
+    let is_left = has_obstacle && execution.awaits_adoption() && execution.status == Status::Running;
+    let Some((nodes, last)) = services.nodes.as_ref().filter(|_| is_left).zip(execution.claim.as_ref()) else {
+        return false;
+    };
+    let runners = nodes.pool_nodes(&execution.pool).runners;
+    let now = services.now();
+    match search_of(execution).filter(|search| search.nodes.contains(&last.node) && now < search.until) {
+        Some(search) => search.nodes.contains(nodes.name()) && is_open(Some(search), nodes.name(), &runners, now),
+        None => {
+            last.node == nodes.name()
+                && runners.iter().any(|node| *node != last.node)
+                && execution.check_at.is_some_and(|due| now < due.saturating_add(OFFER_TIME))
+        }
+    }
 }
 
 /// Returns `true` if a node other than the attempt's holder has yet to try, and there is time for that.
