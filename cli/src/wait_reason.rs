@@ -35,8 +35,12 @@ pub async fn explain(context: &Context, document: &Value) {
     {
         print_line_to_stderr(message);
     }
-    if let Some(approval) = wait.inquiry.filter(|_| status == "delayed") {
-        print_line_to_stderr(&format!("Waiting for approval. To see the question, run: st2 inquiry get {approval}"));
+    match wait.inquiry {
+        Some(id) if status == "delayed" => {
+            print_line_to_stderr(&format!("Waiting for approval. To see the question, run: st2 inquiry get {id}"));
+        }
+        Some(id) => print_advice(&format!("Waiting for a person. To see the question, run: st2 inquiry get {id}")),
+        None => {}
     }
     if let (Some(WaitReason::NoRunner | WaitReason::WorkflowState), Some(message)) = (wait.reason, wait.message) {
         let deadline = wait.until.map(|until| format!(" The execution fails at {until} unless one returns."));

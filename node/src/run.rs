@@ -190,6 +190,9 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<Ending> {
     workflow.close().await;
     store.close.await;
     tracing::info!("stopped");
+    if extras.greet && stop.is_cancelled() {
+        console::say("Stopped. Steps on hosts keep running, and the next start collects their results.");
+    }
     outcome.map(|()| if stop.is_cancelled() { Ending::Stop } else { Ending::Restart })
 }
 

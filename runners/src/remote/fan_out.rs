@@ -107,7 +107,9 @@ pub(super) async fn combine(
     let unreached = Vec::from_iter(unreached.map(|(key, _)| key.as_str()));
     let hints = super::selector_hints::find(run, unreached).await;
     for (key, outcome) in &mut outcomes {
-        if let (CommandEnd::Unreachable(error), Some(hint)) = (&mut outcome.end, hints.get(key)) {
+        if let CommandEnd::Unreachable(error) = &mut outcome.end
+            && let Some(hint) = hints.get(key).cloned().or_else(|| super::selector_hints::login_test(run, key))
+        {
             *error = format!("{}.{hint}", error.trim_end_matches('.'));
         }
     }

@@ -1,4 +1,4 @@
-//! Advice for a plain name that has failed, and that is also the name of a registered host.
+//! Advice about registered hosts, for a login that has failed.
 
 use std::collections::BTreeMap;
 
@@ -12,4 +12,10 @@ pub async fn find(run: &Attempt<'_>, mut names: Vec<&str>) -> BTreeMap<String, S
         format!(" A plain name doesn't use the address and key of the registered host. Did you mean host:{name}?")
     };
     registered.into_keys().map(|name| (name.clone(), hint(name))).collect()
+}
+
+/// Returns a sentence to append if the attempt has selected a registered host of this name.
+pub fn login_test(run: &Attempt<'_>, name: &str) -> Option<String> {
+    let is_selected = run.execution.selection.as_ref()?.hosts.contains_key(name);
+    is_selected.then(|| format!(" For details, run: st2 host test {name}"))
 }

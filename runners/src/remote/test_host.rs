@@ -165,7 +165,7 @@ async fn check_node_key(run: &Attempt<'_>, host: &Host) -> Result<LoginCheck, At
             "Remove the node's key from its authorized_keys, unless playbooks or other actions still need it.",
         ),
         Err(failed) if failed.step == LoginStep::Login => {
-            LoginStep::NodeKey.ok("The node has no key of its own that this account accepts")
+            LoginStep::NodeKey.ok("The node's own key doesn't work there, so only the stored key gives access")
         }
         Err(failed) => LoginStep::NodeKey.warning(
             format!("It is unknown whether the host accepts the node's own key. {}", failed.message),

@@ -183,7 +183,9 @@ fn reject_invalid_files(pack: &str, problems: &[String]) -> Result<()> {
             "The configuration doesn't match the new schema. Update it first, or run `st2 pack install --force` \
              and then `st2 pack config {pack}`."
         ),
-        _ => "Run `squall pack validate` for details, or `st2 pack install --force` to skip invalid files.".to_owned(),
+        _ => "Run `squall pack validate` on the pack's directory for details, or `st2 pack install --force` to skip \
+              invalid files."
+            .to_owned(),
     };
     let mut lines = Vec::from_iter(problems.iter().take(MAX_LISTED_FILES).cloned());
     if problems.len() > lines.len() {
