@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use e2e::{Api, eventually};
 use rand::rngs::StdRng;
-use rand::seq::IndexedRandom;
+use rand::seq::SliceRandom;
 use rand::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
 use tokio::task::block_in_place;
@@ -247,7 +247,8 @@ async fn cause_faults(
             Schedule::ByChance { nemeses, .. } => {
                 let possible = Vec::from_iter(nemeses.iter().copied().filter(|kind| kind.is_possible(installation)));
                 ensure!(!possible.is_empty(), "this installation has nothing that {nemeses:?} could break");
-                plan_strike(&nodes, context, options, &choose_nemeses(&possible, &mut rng), &mut rng).await
+                let chosen = choose_nemeses(&possible, faults, &mut rng);
+                plan_strike(&nodes, context, options, &chosen, &mut rng).await
             }
             Schedule::InOrder(entries) => {
                 let Some(nemeses) = entries.get(strikes.len()) else { break };
@@ -347,9 +348,12 @@ async fn strike(
     Ok(active.into_iter().map(|(record, _)| FaultRecord { healed, recovered, ..record }).collect())
 }
 
-/// Chooses one kind of fault, or sometimes two that break different things.
-fn choose_nemeses(possible: &[Nemesis], rng: &mut StdRng) -> Vec<Nemesis> {
-    let mut chosen: Vec<Nemesis> = possible.choose_multiple(rng, 2).copied().collect();
+/// Chooses one of the kinds of fault that have been rarest so far, and sometimes another that breaks something else.
+fn choose_nemeses(possible: &[Nemesis], earlier: &[FaultRecord], rng: &mut StdRng) -> Vec<Nemesis> {
+    let mut chosen = possible.to_vec();
+    chosen.shuffle(rng);
+    chosen.sort_by_cached_key(|nemesis| earlier.iter().filter(|fault| fault.nemesis == nemesis.name()).count());
+    chosen.truncate(2);
     let targets: BTreeSet<Target> = chosen.iter().filter_map(|nemesis| nemesis.target()).collect();
     if !rng.random_bool(MIXED) || targets.len() < 2 {
         chosen.truncate(1);
@@ -403,6 +407,7 @@ mod tests {
     use crate::checker::executions::ExecutionsRecord;
     use crate::checker::registers::{RegisterAnswer, RegisterCall, RegistersRecord};
     use crate::history::{Operation, Outcome};
+    use crate::nemesis::Fault;
 
     #[test]
     fn record_is_read_as_it_was_written() {
@@ -422,6 +427,26 @@ mod tests {
         let written = serde_json::to_string(&run).unwrap();
         let read: RunRecord = serde_json::from_str(&written).unwrap();
         assert_eq!(serde_json::to_string(&read).unwrap(), written);
+    }
+
+    #[test]
+    fn each_kind_of_fault_occurs_before_any_is_repeated() {
+        let killed = FaultRecord {
+            nemesis: Nemesis::Kill.name(),
+            fault: Fault::Kill { node: 0 },
+            began: 0,
+            effective: 0,
+            healed: 0,
+            recovered: None,
+            is_alone: true,
+            hit_primary: false,
+            had_timers: false,
+        };
+        let possible = [Nemesis::Kill, Nemesis::PartitionNode];
+        for seed in 0..20 {
+            let chosen = choose_nemeses(&possible, std::slice::from_ref(&killed), &mut StdRng::seed_from_u64(seed));
+            assert!(chosen.contains(&Nemesis::PartitionNode), "seed {seed}");
+        }
     }
 
     #[test]
