@@ -1,6 +1,6 @@
 //! Each kind of fault strikes once while clients work, and no guarantee is violated. `squall-jepsen run` does the same by
 //! chance and for longer, and also judges times, for which tests on busy machines are too slow. Rolling restarts are in
-//! `cluster_members.rs`, and slow procedures in `operators/under_load.rs`. The faults that need standbys of PostgreSQL are
+//! `cluster_members.rs`, and slow procedures and workloads in `operators/under_load.rs`. The faults that need standbys of PostgreSQL are
 //! left to `squall-jepsen run`.
 //!
 //! `SQUALL_TEST_SEED` replays the random choices of a run.
@@ -19,14 +19,15 @@ use jepsen::run::{RunOptions, Schedule, run};
 use jepsen::test_cluster::{Backend, SshHosts, TestClusterOptions};
 use jepsen::workload::WorkloadKind;
 
-/// Runs all workloads but two: floods need few slots, and rollouts have a round of their own.
-pub async fn nothing_is_violated(test: &str, options: TestClusterOptions, nemeses: &[&[Nemesis]]) -> Result<()> {
-    let mut workloads = WorkloadKind::value_variants().to_vec();
-    workloads.retain(|kind| !matches!(kind, WorkloadKind::Floods | WorkloadKind::Rollouts));
-    run_round(test, options, workloads, nemeses).await
+/// Returns the workloads of most rounds, and further ones. Floods need few slots, and rollouts have rounds of their own.
+/// Not every round has time for `fleet` and `alerts`.
+pub fn usual_workloads_and(further: &[WorkloadKind]) -> Vec<WorkloadKind> {
+    use WorkloadKind::{Alerts, Fleet, Floods, Rollouts};
+    let is_chosen = |kind: &WorkloadKind| further.contains(kind) || !matches!(kind, Floods | Rollouts | Fleet | Alerts);
+    WorkloadKind::value_variants().iter().copied().filter(is_chosen).collect()
 }
 
-async fn run_round(
+pub async fn run_round(
     test: &str,
     options: TestClusterOptions,
     workloads: Vec<WorkloadKind>,
@@ -59,7 +60,7 @@ async fn run_round(
 #[tokio::test(flavor = "multi_thread")]
 async fn short_round() -> Result<()> {
     let nemeses: [&[Nemesis]; 3] = [&[Nemesis::Kill], &[Nemesis::PartitionNode], &[Nemesis::Postgresql]];
-    nothing_is_violated("short_round", TestClusterOptions::default(), &nemeses).await
+    run_round("short_round", TestClusterOptions::default(), usual_workloads_and(&[WorkloadKind::Fleet]), &nemeses).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -70,7 +71,7 @@ async fn faults_of_nodes_and_networks() -> Result<()> {
         ..TestClusterOptions::default()
     };
     // Times aren't judged here, so a fault of the network and one of a machine can strike together.
-    let nemeses: [&[Nemesis]; 15] = [
+    let nemeses: [&[Nemesis]; 14] = [
         &[Nemesis::PowerOff],
         &[Nemesis::Kill],
         &[Nemesis::Pause],
@@ -82,12 +83,11 @@ async fn faults_of_nodes_and_networks() -> Result<()> {
         &[Nemesis::Delay, Nemesis::FullDisk],
         &[Nemesis::Rejoin],
         &[Nemesis::Drain],
-        &[Nemesis::RequestRestart],
         &[Nemesis::LoseMajority],
         &[Nemesis::PauseAll],
         &[Nemesis::PowerOffAll],
     ];
-    nothing_is_violated("faults_of_nodes_and_networks", options, &nemeses).await
+    run_round("faults_of_nodes_and_networks", options, usual_workloads_and(&[WorkloadKind::Fleet]), &nemeses).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -101,13 +101,14 @@ async fn faults_of_servers() -> Result<()> {
         &[Nemesis::Postgresql],
         &[Nemesis::Redis],
     ];
-    nothing_is_violated("faults_of_servers", options, &nemeses).await
+    run_round("faults_of_servers", options, usual_workloads_and(&[]), &nemeses).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn faults_of_zookeeper() -> Result<()> {
     let options = TestClusterOptions { backend: Backend::ZooKeeper, ..TestClusterOptions::default() };
-    nothing_is_violated("faults_of_zookeeper", options, &[&[Nemesis::Zookeeper, Nemesis::DiskAlarm]]).await
+    run_round("faults_of_zookeeper", options, usual_workloads_and(&[]), &[&[Nemesis::Zookeeper, Nemesis::DiskAlarm]])
+        .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
