@@ -1,4 +1,4 @@
-"""Prints the files that contain a long line of a text, such as a key, in clear, encoded or compressed. Exits with 1 if there are none."""
+"""Prints the files that contain a long line of a text, in clear, encoded or compressed. Exits with 1 if there are none."""
 
 import argparse
 import base64

@@ -84,7 +84,7 @@ pub(crate) struct Inner {
     pub(crate) cluster: Option<Cluster>,
     /// `None` while the log is being reopened, and after the end.
     core: RwLock<Option<Arc<Core>>>,
-    /// What the cores before the current one have known.
+    /// The facts that the cores before the current one have known.
     lasting: RwLock<LastingFacts>,
     /// Notified of applied entries; survives a replacement of the core.
     notifier: ApplyNotifier,
