@@ -415,6 +415,36 @@ async fn another_scheduler_uses_a_dead_ones_grant() {
     assert!(waited < Duration::from_secs(15), "{waited:?}");
 }
 
+/// After a restore, the coordinator's queues are newer than the store, and may grant keys out of their order.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn waiter_gives_up_a_later_key_that_it_was_granted() {
+    let mut cluster = Cluster::new("waiter_gives_up_a_later_key_that_it_was_granted").await;
+    for node in 1..3 {
+        cluster.kill(node).await;
+    }
+    let bench = &cluster.nodes[0];
+    bench.add_action("p.both", json!({"name": {"type": "string"}})).await;
+    bench.add_policy("plain", "p.both", "action.concurrency", json!({"threshold": 1, "action": "delay"})).await;
+    let by_name = json!({"threshold": 1, "action": "delay", "attributes": ["name"]});
+    bench.add_policy("attr", "p.both", "action.concurrency.attr", by_name).await;
+    let (_runner, seen) = run_actions(&bench.services, 4, Duration::ZERO);
+    seen.lock().held = true;
+    let mut ids = Vec::new();
+    for status in [Status::Running, Status::Delayed, Status::Delayed] {
+        let id = bench.request("p.both", json!({"name": "a"})).await.id;
+        bench.becomes(id, status).await;
+        ids.push(id);
+    }
+    let later_key = bench.read(ids[0]).await.permits.into_iter().map(|permit| permit.key).max().unwrap();
+    let out_of_order = AcquireRequest { key: later_key, limit: 1, request: ids[2].to_string(), wait: true };
+    cluster.coordinator.acquire(out_of_order).await.unwrap();
+    seen.lock().held = false;
+    for id in ids {
+        bench.becomes(id, Status::Succeeded).await;
+    }
+    assert_eq!(seen.lock().most["p.both"], 1);
+}
+
 /// Without the coordinator limited executions wait, and all others continue.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn limited_executions_wait_for_the_coordinator() {

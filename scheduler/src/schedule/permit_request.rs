@@ -65,6 +65,11 @@ impl PermitRequest {
         self.limits.get(self.granted.len())
     }
 
+    /// Returns `true` if a key comes after the one whose permit is missing.
+    pub(super) fn needs_later(&self, key: &str) -> bool {
+        self.limits.iter().skip(self.granted.len() + 1).any(|limit| limit.key == key)
+    }
+
     /// Adds a permit. Returns `false` if another one is missing.
     pub(super) fn add_grant(&mut self, key: &str, grant: Grant) -> bool {
         let is_next = self.next_limit().is_some_and(|limit| limit.key == key);

@@ -230,6 +230,8 @@ impl SchedulerState {
                     let may_be_lost = report.may_lack_waiters && request.made_at <= started_at;
                     may_be_lost || report.granted.contains(&request.execution)
                 }
+                // Requesting again releases the key, which the waiter holds out of order.
+                Waiter::Queued(request, _) => report.granted.contains(&request.execution) && request.needs_later(&key),
                 _ => false,
             });
         }
