@@ -74,7 +74,7 @@ fn task_name(task: &Execution) -> &str {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use model::{Resource, Status};
     use serde_json::json;
     use store::{Batch, SqliteStore, Write};
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     /// Stores an execution without the checks of admission.
-    async fn put(store: &dyn Store, name: &str, status: Status, mut fields: serde_json::Value) -> Id {
+    pub async fn put(store: &dyn Store, name: &str, status: Status, mut fields: serde_json::Value) -> Id {
         let id = Id::of_content(name.as_bytes());
         for field in ["id", "liveaction_id", "action_snapshot", "runner_snapshot"] {
             fields[field] = json!(id);

@@ -17,7 +17,7 @@ use crate::resumption::{self, Resumption};
 use crate::scratch::Scratch;
 use crate::sealed::Secrets;
 use crate::swap::{self, Journal};
-use crate::{Installation, Progress, archive, blocking, cordons, interrupted, keys, servers, virtualenvs};
+use crate::{Installation, Progress, archive, blocking, cordons, interrupted, keys, permits, servers, virtualenvs};
 
 #[derive(Debug, Clone, Default)]
 pub struct RestoreOptions {
@@ -215,6 +215,7 @@ impl Staged {
             if !self.options.catch_up {
                 plan.skipped = resumption::skip_ticks(&store, now).await?;
             }
+            permits::rebuild(&store, now).await?;
             plan.paused = interrupted::prepare(&store, now).await?;
             if let Some(node) = &self.options.hold {
                 // A single node may get its name from an environment that this command doesn't have.
