@@ -83,6 +83,8 @@ impl Sshd {
         more: &str,
         sudoers: Option<&str>,
     ) -> Option<Self> {
+        // Without its mounts, a host's fake `reboot` would be that of this machine.
+        assert!(machine.mounts.is_empty() || sudoers.is_some(), "only a host with sudoers has mounts of its own");
         let is_root = output("id", &["-u"]) == "0";
         if sudoers.is_some() && !(is_root && Path::new("/etc/sudoers").exists()) {
             reference::skip(if is_root { reference::Missing::Program("sudo") } else { reference::Missing::Root });
