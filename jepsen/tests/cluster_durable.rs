@@ -7,8 +7,10 @@ use e2e::eventually;
 use e2e::rollout::{self, BATCHES, PATCH, ROLL_BACK, Rollout};
 use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 use nix::sys::signal::Signal;
+use reqwest::Method;
 use serde_json::json;
-use test_support::sshd::Sshd;
+use test_support::fake_boot::FakeBoot;
+use test_support::sshd::{Machine, Sshd, USER};
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -126,5 +128,53 @@ async fn rollout_succeeds_if_only_one_node_reaches_the_hosts() -> Result<()> {
     let failed = api.finished(&id, TEST_TIMEOUT).await;
     assert_eq!(failed["status"], "failed");
     assert!(failed["result"].to_string().contains("No connection within 5 seconds"), "{}", failed["result"]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn work_that_passes_between_nodes_can_be_canceled_and_reboots_once() -> Result<()> {
+    let config = vec![("ssh", "connect_timeout = \"5s\"".to_owned())];
+    let options = TestClusterOptions { config, ..TestClusterOptions::default() }.with_long_sessions();
+    let Some(lab) = TestCluster::start(options).await? else { return Ok(()) };
+    let address = lab.network.servers();
+    let boot = FakeBoot::default();
+    let machine = Machine { mounts: &boot.mounts(), ..Machine::default() };
+    let config = format!("ListenAddress {address}\nAllowUsers {USER}");
+    let sudoers = format!("{USER} ALL=(ALL) NOPASSWD: ALL");
+    let Some(sshd) = Sshd::on(machine, "127.0.0.1", &config, Some(&sudoers)) else { return Ok(()) };
+    let api = lab.admin(0).await;
+    rollout::prepare(&api, &sshd, &address).await?;
+    let read = json!({"hosts": "host:web1", "cmd": "cat /proc/sys/kernel/random/boot_id"});
+    let read = api.finished(&api.run("core.remote", read).await?, TEST_TIMEOUT).await;
+    assert_eq!(read["result"]["web1"]["stdout"], "first", "{}", read["result"]);
+    for node in 0..lab.nodes.len() {
+        lab.network.link(node).drop_from_port(sshd.port)?;
+    }
+    let until_passed_on = async |id: &str| {
+        let path = format!("/v1/executions/{id}/wait");
+        let is_passed_on = || async { api.text(&path).await.ok().filter(|text| text.contains("another node to try")) };
+        eventually("a node leaves the attempt", TEST_TIMEOUT, is_passed_on).await;
+    };
+
+    let cmd = format!("echo canceled >>{}", boot.requests_file().display());
+    let canceled = api.run("core.remote", json!({"hosts": "host:web1", "cmd": cmd, "durable": true})).await?;
+    until_passed_on(&canceled).await;
+    api.call(Method::DELETE, &format!("/v1/executions/{canceled}"), None).await?;
+    assert_eq!(api.finished(&canceled, TEST_TIMEOUT).await["status"], "canceled");
+
+    let reboot = api.run("linux.reboot", json!({"hosts": "host:web1"})).await?;
+    until_passed_on(&reboot).await;
+    (0..lab.nodes.len()).for_each(|node| lab.network.link(node).heal());
+    let boot_on_request = async {
+        eventually("the reboot is requested", 2 * TEST_TIMEOUT, || async { boot.requests().pop() }).await;
+        boot.boot("second");
+        std::future::pending().await
+    };
+    let rebooted = tokio::select! {
+        ended = api.finished(&reboot, TEST_TIMEOUT) => ended,
+        never = boot_on_request => never,
+    };
+    assert_eq!(rebooted["status"], "succeeded", "{}", rebooted["result"]);
+    assert_eq!(boot.requests(), ["0 first"]);
     Ok(())
 }
