@@ -76,6 +76,8 @@ part_usages() {
 
 part_e2e() {
     build_release
+    # Its tests of packages copy the web UI from their own tree.
+    in_release scripts/build-web.sh
     export SQUALL_TEST_SERVERS_DIR=$PWD/target/released-servers SQUALL_TEST_REQUIRE_SERVERS=1
     export SQUALL_TEST_BIN_DIR=$programs SQUALL_TEST_SKIPPED=$results/e2e/skipped.txt
     # Its tests expect a host that is gone to be given up within a minute.
