@@ -12,12 +12,13 @@ use store::{Query, Store, StoreError, StoreExt};
 
 use crate::documents;
 
-/// Replaces all permits by those that executions list.
+/// Replaces all permits by those that executions list. An execution that can't be read keeps those of the archive.
 pub async fn rebuild(store: &dyn Store, now: Timestamp) -> Result<()> {
     let archived = store.find_all::<Permit>(&Query::all()).await?;
     let slots = Slots { archived: archived.into_iter().map(|permit| (permit.id, permit.doc)).collect(), now };
     documents::clear(store, Permit::COLLECTION).await?;
 
+    slots.keep_those_of_unreadable_holders(store).await?;
     // Executions that have started can't go back to waiting, so they choose first.
     slots.assign_to_all(store, unfinished::statuses().filter(|status| !status.is_unclaimed())).await?;
     for id in slots.archived_holders() {
@@ -39,6 +40,18 @@ struct Slots {
 impl Slots {
     fn archived_holders(&self) -> BTreeSet<Id> {
         self.archived.values().map(|permit| permit.execution).collect()
+    }
+
+    /// A damaged execution may still be working on its hosts.
+    async fn keep_those_of_unreadable_holders(&self, store: &dyn Store) -> Result<()> {
+        for permit in self.archived.values() {
+            match store.read::<Execution>(permit.execution).await {
+                Ok(_) => {}
+                Err(StoreError::Corrupt { .. }) => store.insert(permit).await?,
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(())
     }
 
     async fn assign_to_all(&self, store: &dyn Store, statuses: impl Iterator<Item = Status>) -> Result<()> {
@@ -84,7 +97,7 @@ impl Slots {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use store::SqliteStore;
+    use store::{Batch, SqliteStore, Write};
 
     use super::*;
     use crate::interrupted::tests::put;
@@ -123,6 +136,23 @@ mod tests {
 
         let expected = [("host:a", running, 2), ("host:b", running, 2), ("host:d", keeping, 1)];
         assert_eq!(rebuilt(&store).await, expected.map(|(key, id, since)| (key.to_owned(), 0, id, since)));
+    }
+
+    #[tokio::test]
+    async fn holder_that_can_not_be_read_keeps_its_permits() {
+        let store = SqliteStore::temporary().await.unwrap();
+        let damaged = Id::of_content(b"damaged");
+        let queued = holder(&store, "queued", Status::Requested, &["host:a"]).await;
+        archive(&store, "host:a", damaged).await;
+        let keys =
+            Execution { liveaction_id: damaged, ..store.read::<Execution>(queued).await.unwrap().unwrap().doc }.keys();
+        let body = json!({"status": 7}).to_string();
+        let writes =
+            vec![Write::Insert { collection: Execution::COLLECTION, id: damaged, body, keys, or_ignore: false }];
+        store.commit(Batch { writes, ..Batch::new() }).await.unwrap();
+
+        assert_eq!(rebuilt(&store).await, [("host:a".to_owned(), 0, damaged, 1)]);
+        assert_eq!(store.read::<Execution>(queued).await.unwrap().unwrap().waits_for, ["host:a"]);
     }
 
     #[tokio::test]
