@@ -17,7 +17,7 @@ fn add_run(record: &mut IncidentsRecord, job: &str, status: Status) {
     let number = record.runs.iter().filter(|run| run.name.job == job).count();
     let name = RunName { job: job.to_owned(), number };
     let started = 10 * record.runs.len() as i64;
-    record.events.push(Operation { client: 0, call: name.clone(), started, ended: started, outcome: Outcome::Ok(()) });
+    record.events.push(Operation { client: 0, call: name.clone(), started, ended: started, outcome: Outcome::Ok(202) });
     record.runs.push(JobRun { id: name.to_string(), name, status, started, ended: Some(started + 1) });
 }
 

@@ -61,8 +61,9 @@ pub struct Outbox {
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct IncidentsRecord {
-    /// Events that start runs. Those with the same name are repetitions.
-    pub events: Vec<Operation<RunName, ()>>,
+    /// Events that start runs, with the response's status: 202 if the event was accepted, 409 while the node that got it
+    /// first may still be working on it. Those with the same name are repetitions.
+    pub events: Vec<Operation<RunName, u16>>,
     pub runs: Vec<JobRun>,
     pub outbox: Outbox,
     /// In the order of their arrival.
@@ -181,7 +182,7 @@ pub fn check(record: &IncidentsRecord) -> Vec<Violation> {
 
 /// Checks that each accepted event has one run, that no event has more, and that all runs have completed.
 fn runs_complete(record: &IncidentsRecord) -> Vec<Violation> {
-    let accepted = record.events.iter().filter(|event| event.outcome.ok().is_some());
+    let accepted = record.events.iter().filter(|event| event.outcome.ok() == Some(&202));
     let mut counts: BTreeMap<&RunName, usize> = accepted.map(|event| (&event.call, 0)).collect();
     record.runs.iter().for_each(|run| *counts.entry(&run.name).or_default() += 1);
     let miscounted = counts.into_iter().filter(|(_, count)| *count != 1).map(|(name, count)| {

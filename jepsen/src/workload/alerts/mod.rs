@@ -43,7 +43,7 @@ const ATTRIBUTES: &str = "id,status,parameters,start_timestamp,end_timestamp";
 
 #[derive(Default)]
 pub struct Alerts {
-    events: Recorder<RunName, ()>,
+    events: Recorder<RunName, u16>,
     receiver: OnceLock<(Arc<Receiver>, AbortOnDropHandle<()>)>,
 }
 
@@ -114,9 +114,11 @@ impl Alerts {
                 let answer = async {
                     let headers = [("Idempotency-Key", key.as_str())];
                     let call = context.api.call_with_headers(Method::POST, &webhook, &headers, Some(&event));
-                    outcome_of(call).await.and_then(|reply: Reply| (reply.status == 202).then_some(()))
+                    outcome_of(call)
+                        .await
+                        .and_then(|reply: Reply| matches!(reply.status, 202 | 409).then_some(reply.status))
                 };
-                is_accepted = self.events.record(context.clock, client, run.clone(), answer).await.ok().is_some();
+                is_accepted = self.events.record(context.clock, client, run.clone(), answer).await.ok() == Some(&202);
             }
             sleep(PAUSE).await;
         }
