@@ -15,6 +15,8 @@ use crate::terminal::{print_line, print_warning};
 
 /// Number of rows that are shown without `--all-items`.
 const BRIEF_ROWS: u8 = 30;
+/// Number of rows up to which a table also lists its untouched items.
+const SMALL_TABLE_ROWS: u64 = 10;
 const PAGE_ROWS: i64 = 1_000;
 
 /// Returns the table that follows an execution with several items, with a blank line before it. Returns `None` for output that
@@ -43,11 +45,12 @@ pub async fn brief(context: &Context, document: &Value) -> Option<String> {
     })
 }
 
-/// Leaves out the untouched rows and those beyond the limit. A single one is kept, since its line is no longer than the hint.
+/// Leaves out the untouched rows and those beyond the limit, unless the table is small. A single one is kept, since its line is
+/// no longer than the hint.
 fn shorten(table: &mut ExecutionTable) {
     let touched = table.rows.iter().take_while(|row| row.state != RowState::NotStarted);
     let shown = touched.count().min(usize::from(BRIEF_ROWS));
-    if table.total > shown as u64 + 1 {
+    if table.total > SMALL_TABLE_ROWS.max(shown as u64 + 1) {
         table.rows.truncate(shown);
     }
 }
@@ -78,7 +81,7 @@ async fn page(context: &Context, id: &str, offset: i64, limit: i64) -> Result<Op
     if_found(context.client.call(GetExecutionTable { id: id.to_owned() }.query(&query)).await)
 }
 
-fn is_terminal() -> bool {
+pub fn is_terminal() -> bool {
     std::io::stdout().is_terminal()
 }
 
@@ -99,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn single_row_is_never_left_out() {
+    fn small_table_is_whole_and_a_single_row_is_never_left_out() {
         let shown = |failed: usize, untouched: usize| {
             let row = |state: &str| json!({"name": "a", "is_host": true, "state": state, "cells": []});
             let rows = [vec![row("failed"); failed], vec![row("not_started"); untouched]].concat();
@@ -108,6 +111,7 @@ mod tests {
             shorten(&mut table);
             table.rows.len()
         };
-        assert_eq!([shown(7, 1), shown(7, 2), shown(31, 0), shown(31, 1), shown(32, 0)], [8, 7, 31, 30, 30]);
+        assert_eq!([shown(0, 3), shown(1, 9), shown(1, 10)], [3, 10, 1]);
+        assert_eq!([shown(17, 1), shown(17, 2), shown(31, 0), shown(31, 1), shown(32, 0)], [18, 17, 31, 30, 30]);
     }
 }

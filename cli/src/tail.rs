@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use crate::client::next_event;
 use crate::context::Context;
 use crate::error::{Error, Result, if_found};
+use crate::execution_items;
 use crate::output::{execution, value};
 use crate::terminal::{print_line, print_line_to_stderr, print_now};
 use crate::waiting::{SERVER_RETRY_TIMEOUT, UPDATED, poll, polling_error, until_completed};
@@ -37,7 +38,18 @@ pub async fn run(context: &Context) -> Result<()> {
             }
         }
     }
-    follow(context, &id).await
+    follow(context, &id).await?;
+    show_table(context, &id).await
+}
+
+/// Tells a person how each host has fared, which StackStorm's lines about the tasks don't.
+async fn show_table(context: &Context, id: &str) -> Result<()> {
+    if execution_items::is_terminal()
+        && let Some(table) = execution_items::brief(context, &poll(context, id).await?).await
+    {
+        print_line(&table);
+    }
+    Ok(())
 }
 
 /// Interval between checks of the execution itself. They notice what a stream missed, and reopen one that broke.

@@ -243,3 +243,28 @@ fn accents_are_escaped_except_on_a_utf8_terminal() {
     let piped = text(&get("").output().unwrap());
     assert!(piped.contains(escaped), "{piped}");
 }
+
+#[test]
+fn tail_ends_with_the_table_of_hosts_only_on_a_terminal() {
+    let home = tempfile::tempdir().unwrap();
+    let row = |name: &str, state: &str| json!({"name": name, "is_host": true, "state": state, "cells": []});
+    let table = json!({
+        "columns": [], "rows": [row("web1", "failed"), row("web2", "not_started"), row("web3", "not_started")], "total": 3,
+        "counts": {"failed": 1, "not_started": 2}, "has_only_hosts": true, "reruns": [], "omissions": [],
+    });
+    let server = Server::start(move |request, _| match &request.line {
+        line if line.contains("/table") => Reply::json(&table),
+        line if line.contains("/output") => Reply::json(&json!("installed")),
+        _ => Reply::json(&json!({"id": "e1", "status": "failed", "action": {"runner_type": "orquesta"}})),
+    });
+    let tail = || {
+        let mut command = st2(home.path(), &server.base);
+        command.args(["execution", "tail", "e1"]);
+        command
+    };
+    let mut terminal = Terminal::start(&mut tail());
+    assert!(terminal.end().success(), "{}", terminal.screen());
+    let screen = until("the last host", || Some(terminal.screen()).filter(|screen| screen.contains("web3")));
+    assert!(screen.contains("Of 3 hosts: 1 failed, 2 not started."), "{screen}");
+    assert_eq!(tail().output().unwrap().stdout, b"installed\nExecution e1 has completed (status=failed).\n");
+}
