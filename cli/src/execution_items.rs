@@ -33,7 +33,7 @@ pub async fn brief(context: &Context, document: &Value) -> Option<String> {
         // A user may run an action without being permitted to view its executions.
         Err(Error::Http { status: 403, .. }) => return None,
         Err(error) => {
-            print_warning(&format!("The table of items can't be read: {}", error.fault()));
+            warn_of_missing_table(&error);
             return None;
         }
     };
@@ -43,6 +43,10 @@ pub async fn brief(context: &Context, document: &Value) -> Option<String> {
         0 => text,
         count => format!("{text}\n\nTo see {count} more: st2 execution get {id} --all-items"),
     })
+}
+
+pub fn warn_of_missing_table(error: &Error) {
+    print_warning(&format!("The table of items can't be read: {}", error.fault()));
 }
 
 /// Leaves out the untouched rows and those beyond the limit, unless the table is small. A single one is kept, since its line is

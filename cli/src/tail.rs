@@ -39,17 +39,18 @@ pub async fn run(context: &Context) -> Result<()> {
         }
     }
     follow(context, &id).await?;
-    show_table(context, &id).await
+    if execution_items::is_terminal() {
+        show_table(context, &id).await;
+    }
+    Ok(())
 }
 
 /// Tells a person how each host has fared, which StackStorm's lines about the tasks don't.
-async fn show_table(context: &Context, id: &str) -> Result<()> {
-    if execution_items::is_terminal()
-        && let Some(table) = execution_items::brief(context, &poll(context, id).await?).await
-    {
-        print_line(&table);
+async fn show_table(context: &Context, id: &str) {
+    match poll(context, id).await {
+        Ok(done) => execution_items::brief(context, &done).await.as_deref().into_iter().for_each(print_line),
+        Err(error) => execution_items::warn_of_missing_table(&error),
     }
-    Ok(())
 }
 
 /// Interval between checks of the execution itself. They notice what a stream missed, and reopen one that broke.

@@ -268,3 +268,20 @@ fn tail_ends_with_the_table_of_hosts_only_on_a_terminal() {
     assert!(screen.contains("Of 3 hosts: 1 failed, 2 not started."), "{screen}");
     assert_eq!(tail().output().unwrap().stdout, b"installed\nExecution e1 has completed (status=failed).\n");
 }
+
+#[test]
+fn tail_succeeds_although_its_table_can_not_be_read() {
+    let home = tempfile::tempdir().unwrap();
+    let has_sent_output = AtomicBool::new(false);
+    let server = Server::start(move |request, _| match &request.line {
+        _ if has_sent_output.load(Ordering::SeqCst) => Reply::Answer(401, "", "{}".into()),
+        line if line.contains("/output") => {
+            has_sent_output.store(true, Ordering::SeqCst);
+            Reply::json(&json!("installed"))
+        }
+        _ => Reply::json(&json!({"id": "e1", "status": "succeeded", "action": {"runner_type": "orquesta"}})),
+    });
+    let mut terminal = Terminal::start(st2(home.path(), &server.base).args(["execution", "tail", "e1"]));
+    assert!(terminal.end().success(), "{}", terminal.screen());
+    until("the warning", || terminal.screen().contains("The table of items can't be read").then_some(()));
+}
