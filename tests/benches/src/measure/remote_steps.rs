@@ -24,6 +24,8 @@ const MAX_RATIO_TO_COMMAND: f64 = 1.2;
 /// The hosts share the node's cores here, so the elapsed time is mostly that of their shells.
 const MAX_CPU_RATIO_TO_SCRIPT: f64 = 1.1;
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
+/// Each poll costs the node CPU time, which would count against the side that takes longer.
+const FLEET_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 pub async fn run(bench: &Bench) -> Result<()> {
     let sshd = Sshd::listening("0.0.0.0").context("sshd isn't installed")?;
@@ -79,8 +81,9 @@ fn files() -> Vec<(String, String)> {
 }
 
 async fn seconds(client: &mut Client, kind: &str, steps: u32, hosts: &[String]) -> Result<f64> {
+    let pause = if hosts.len() > 1 { FLEET_POLL_INTERVAL } else { POLL_INTERVAL };
     let request = json!({"action": format!("far.{kind}{steps}"), "parameters": {"hosts": hosts}});
-    Ok(one(client, &request, POLL_INTERVAL).await?.as_secs_f64())
+    Ok(one(client, &request, pause).await?.as_secs_f64())
 }
 
 /// Returns the time of a step on a kept connection, as a multiple of that of a command.
