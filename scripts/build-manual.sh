@@ -20,6 +20,5 @@ if ! has_mdbook; then
     echo "The manual isn't built: it needs mdBook $mdbook_version, which \`make deps\` installs." >&2
     exit 0
 fi
-# Node.js 20 can't run TypeScript by itself.
-(cd web && install_modules && node -e 'import("vite").then(vite => vite.runnerImport("./manual/build.ts"))')
+(cd web && install_modules && node manual/build.ts)
 fingerprint >$built/fingerprint

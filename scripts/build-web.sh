@@ -8,7 +8,7 @@ cd "$(dirname "$0")"
 cd ../web
 
 if ! has_node; then
-    echo "The web UI isn't built: it needs Node.js 20.19 or later." >&2
+    echo "The web UI isn't built: it needs Node.js 26 or later." >&2
     exit 0
 fi
 ../scripts/build-manual.sh

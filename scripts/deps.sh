@@ -232,7 +232,7 @@ fi
 
 # The web UI needs a newer Node.js than Debian 12 and Ubuntu 24.04 have. The programs can be built without it.
 if [[ $what =~ ^(build|cluster|dist|lint|test)$ ]] && ! has_node; then
-    conda_install "$cache/node" nodejs=22 || [[ $what =~ ^(build|cluster)$ ]]
+    conda_install "$cache/node" nodejs=26 || [[ $what =~ ^(build|cluster)$ ]]
     hash -r
 fi
 

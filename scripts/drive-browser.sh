@@ -6,9 +6,7 @@ cd "$(dirname "$0")"
 . ./node.sh
 flock ../web ./build-web.sh </dev/null >&2
 cd ../web
-# Node.js 20 can't read TypeScript by itself.
 exec node --input-type=module --eval '
-import { runnerImport } from "vite";
-const { module } = await runnerImport("./test/driver.ts");
-await module.drive(...process.argv.slice(1));
+import { drive } from "./test/driver.ts";
+await drive(...process.argv.slice(1));
 ' "$@"

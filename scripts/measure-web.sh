@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/node.sh
 . scripts/node.sh
 if ! has_node; then
-    echo "measure-web: Node.js 20.19 or later is missing: scripts/deps.sh test installs it from conda-forge" >&2
+    echo "measure-web: Node.js 26 or later is missing: scripts/deps.sh test installs it from conda-forge" >&2
     exit 1
 fi
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}

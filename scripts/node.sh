@@ -5,7 +5,7 @@ export PATH="$HOME/.cache/squall/node/bin:$HOME/.cache/squall/chromium/bin:$PATH
 
 # Returns 0 if Node.js is 20.19 or later.
 has_node() {
-    local is_recent='const [major, minor] = process.versions.node.split("."); process.exit(major * 100 + +minor < 2019 ? 1 : 0)'
+    local is_recent='process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)'
     command -v npm >/dev/null && node -e "$is_recent" 2>/dev/null
 }
 

@@ -7,7 +7,7 @@ cd "$(dirname "$0")"
 # shellcheck source=scripts/node.sh
 . ./node.sh
 if ! has_node; then
-    echo "test-web: Node.js 20.19 or later is missing: scripts/deps.sh test installs it from conda-forge" >&2
+    echo "test-web: Node.js 26 or later is missing: scripts/deps.sh test installs it from conda-forge" >&2
     exit 1
 fi
 # Nodes without these files, or with older ones, get them from a server beside them. Several tests may start at once.

@@ -19,7 +19,7 @@ check | generate) ;;
     ;;
 esac
 if ! has_node; then
-    echo "web-types: Node.js 20.19 or later is missing: scripts/deps.sh test installs it from conda-forge" >&2
+    echo "web-types: Node.js 26 or later is missing: scripts/deps.sh test installs it from conda-forge" >&2
     exit 1
 fi
 (cd web/generator && install_modules)

@@ -56,7 +56,7 @@ const MAX_DEPTH = 20;
  */
 export async function findDecisive(client: QueryClient, root: Row): Promise<Row[]> {
   const path: Row[] = [];
-  for (let parent = root; parent.isWorkflow && path.length < MAX_DEPTH; ) {
+  for (let parent = root; parent.isWorkflow && path.length < MAX_DEPTH;) {
     const { tasks, graph } = await client.fetchQuery({
       ...workflowQuery(parent.id),
       staleTime: 2000,
@@ -85,7 +85,7 @@ function lastActive(tasks: WorkflowTask[]): WorkflowTask | undefined {
 /** Returns the executions between `root` and a descendant, that one last. */
 export async function findPath(client: QueryClient, root: string, id: string): Promise<Row[]> {
   const path: Row[] = [];
-  for (let next: string | null = id; next && next !== root && path.length < MAX_DEPTH; ) {
+  for (let next: string | null = id; next && next !== root && path.length < MAX_DEPTH;) {
     const row: Row = rowOfExecution(await client.fetchQuery({ ...executionQuery(next), staleTime: 30_000 }));
     path.unshift(row);
     next = row.parent;

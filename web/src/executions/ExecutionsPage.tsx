@@ -67,7 +67,7 @@ export function ExecutionsPage(): ReactNode {
     }
     // The server can't match a text or a duration by itself, so all rows are loaded.
     let all = query.data;
-    for (let hasMore = hasNextPage; hasMore; ) {
+    for (let hasMore = hasNextPage; hasMore;) {
       const next = await fetchNextPage();
       all = next.data;
       hasMore = next.hasNextPage && !next.isError;

@@ -41,7 +41,7 @@ export async function exportRows(
 ): Promise<Blob> {
   const parts: string[] = [];
   const seen = new Set<string>();
-  for (let after: string | null | undefined; after !== null; ) {
+  for (let after: string | null | undefined; after !== null;) {
     const options = { after, signal };
     const page: Page = await whenAllowed(() => listExecutions(filter, options), signal);
     const rows = page.rows.filter(row => !seen.has(row.id));
