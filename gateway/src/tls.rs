@@ -55,7 +55,7 @@ fn load(certificate: &Path, key: &Path) -> io::Result<Arc<ServerConfig>> {
     let pair = |error: rustls::Error| {
         io::Error::other(format!("certificate {} and key {}: {error}", certificate.display(), key.display()))
     };
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let mut config = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .map_err(pair)?

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use e2e::{Api, eventually};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use serde::{Deserialize, Serialize};
 use tokio::task::block_in_place;
 

@@ -12,7 +12,7 @@ use jepsen::history::{Operation, Outcome};
 use jepsen::ledger::Entry;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, IteratorRandom};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use serde_json::json;
 
 const HOSTS: [&str; 4] = ["web1", "web2", "web3", "web4"];
@@ -47,7 +47,7 @@ impl Simulation {
 
     /// Of three rollouts, the first is meant to succeed, the second to roll back, and the third is rejected.
     fn roll_out(&mut self, number: usize) {
-        let hosts = Vec::from_iter(HOSTS.choose_multiple(&mut self.rng, 3).map(|host| (*host).to_owned()));
+        let hosts = Vec::from_iter(HOSTS.sample(&mut self.rng, 3).map(|host| (*host).to_owned()));
         let mut rollout = Rollout {
             key: number.to_string(),
             id: Some(number.to_string()),

@@ -7,7 +7,7 @@ use jepsen::checker::incidents::{Delivery, IncidentsRecord, JobRun, MessageKind,
 use jepsen::history::{Operation, Outcome};
 use model::Status;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 const OPEN: &str = "open-alerts-are-failing-jobs";
 const ORDER: &str = "alerts-arrive-in-order";

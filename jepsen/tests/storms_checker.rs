@@ -7,7 +7,7 @@ use jepsen::ledger::Entry;
 use model::Status;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 const DECIDED_ONCE: &str = "decisions-are-made-once";
 

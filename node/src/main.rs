@@ -81,7 +81,7 @@ fn main() -> ExitCode {
 
 fn start(arguments: Arguments) -> Result<()> {
     // This can't fail: nothing in the process has used TLS before.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     match arguments.command {
         Command::Config { config } => {
             let config = config::load(config.as_deref())?;

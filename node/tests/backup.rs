@@ -44,7 +44,7 @@ impl Bench {
 }
 
 async fn call(data: &Path, method: &str, path: &str, body: Value) -> Value {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let variables = succeed(data, &["env"]);
     let variable = |name: &str| variables.lines().find_map(|line| line.split_once(name)).unwrap().1;
     let client = reqwest::Client::builder().tls_certs_only([]).no_proxy().build().unwrap();

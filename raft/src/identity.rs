@@ -82,7 +82,7 @@ impl Identity {
 
     fn check(&self) -> String {
         let text = format!("{FORMAT_VERSION} {} {} {}", self.cluster_id, self.node_hex(), self.has_log);
-        format!("{:x}", Sha256::digest(text))[..16].to_owned()
+        hex::encode(Sha256::digest(text))[..16].to_owned()
     }
 
     fn encode(&self) -> io::Result<Vec<u8>> {

@@ -21,7 +21,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateSigningRequestParams, DistinguishedName, DnType,
     ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose, SerialNumber,
@@ -190,9 +190,9 @@ impl Authority {
     fn mac(&self, claims: &str) -> Result<Hmac<Sha256>, PkiError> {
         let failed = |_| PkiError::Make("a key of the wrong length".to_owned());
         // A derived key, so that tokens reveal nothing about the authority's key.
-        let mut derive = <Hmac<Sha256> as Mac>::new_from_slice(&self.secret).map_err(failed)?;
+        let mut derive = Hmac::<Sha256>::new_from_slice(&self.secret).map_err(failed)?;
         derive.update(b"squall join token, key");
-        let mut mac = <Hmac<Sha256> as Mac>::new_from_slice(&derive.finalize().into_bytes()).map_err(failed)?;
+        let mut mac = Hmac::<Sha256>::new_from_slice(&derive.finalize().into_bytes()).map_err(failed)?;
         mac.update(claims.as_bytes());
         Ok(mac)
     }

@@ -115,7 +115,7 @@ async fn leadership_is_transferred_to_the_given_node() {
         };
         // The next leader always lacks some entries at first.
         let written = async {
-            for number in 0.. {
+            for number in 0..u32::MAX {
                 write(&groups[to], &format!("{round}-{number}")).await.unwrap();
             }
         };

@@ -41,7 +41,7 @@ impl Intercept for Silent {
         let is_claim = claims(&batch);
         let applied = self.inner.commit(batch).await?;
         let take = |left: u32| left.checked_sub(1);
-        if is_claim && self.left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, take).is_ok() {
+        if is_claim && self.left.try_update(Ordering::SeqCst, Ordering::SeqCst, take).is_ok() {
             return Err(StoreError::Unavailable("no answer in time".to_owned()));
         }
         Ok(applied)
@@ -84,7 +84,7 @@ impl Intercept for Away {
     async fn find(&self, collection: &'static Collection, query: &Query) -> Result<Vec<Document>, StoreError> {
         let is_key = collection.name == KeyValue::COLLECTION.name && self.has_claimed.load(Ordering::SeqCst);
         let take = |left: u32| left.checked_sub(1);
-        if is_key && self.left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, take).is_ok() {
+        if is_key && self.left.try_update(Ordering::SeqCst, Ordering::SeqCst, take).is_ok() {
             return Err(StoreError::Unavailable("away".to_owned()));
         }
         self.inner.find(collection, query).await

@@ -15,7 +15,7 @@ use crate::common;
 use crate::common::{Bench, Role};
 use model::{Id, Lease, Timestamp, Trigger, TriggerInstance};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use scheduler::{TimerSettings, run_timers};
 use serde_json::json;
 use store::{Batch, StoreExt};

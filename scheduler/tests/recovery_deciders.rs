@@ -7,7 +7,7 @@ use bus::{Job, Route, Source};
 use model::{Claim, Id, Session, Status, Timestamp};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use scheduler::RecoverySettings;
 use scheduler::job_decider::{Cursor, Decision, JobDecider, Notice};
 use scheduler::runner_decider::{self, LastCheck};

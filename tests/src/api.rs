@@ -33,7 +33,7 @@ pub struct Reply {
 
 fn http_client(timeout: Duration) -> reqwest::Client {
     // A second installation in the same process fails, which is harmless.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     // Nodes are reached without TLS, and loading the machine's authorities is slow.
     let http = reqwest::Client::builder().tls_certs_only([]).timeout(timeout).no_proxy().build();
     http.expect("a plain client can be built")

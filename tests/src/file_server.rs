@@ -45,7 +45,7 @@ pub fn serve_self_signed(root: PathBuf, file: &Path) -> Result<String> {
 }
 
 fn serve_with(root: PathBuf, certificate: &rcgen::Certificate, key: &KeyPair) -> Result<String> {
-    let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(vec![certificate.der().clone()], PrivatePkcs8KeyDer::from(key.serialize_der()).into())?;

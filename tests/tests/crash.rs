@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 use e2e::{Api, Node, eventually, seed};
 use model::{Status, Timestamp};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;

@@ -59,7 +59,7 @@ impl Provider {
 
 /// Returns an HTTP client that doesn't follow redirects.
 fn browser() -> Result<Client> {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     Ok(Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none()).build()?)
 }
 

@@ -56,7 +56,7 @@ fn box_future(attributes: &mut Vec<Attribute>, signature: &mut Signature, body: 
     for argument in &mut signature.inputs {
         match argument {
             FnArg::Receiver(receiver) => {
-                if let Some((_, lifetime)) = &mut receiver.reference {
+                if let syn::ReceiverKind::Reference(_, lifetime, _) = &mut receiver.kind {
                     lifetime.get_or_insert_with(|| parse_quote!('future));
                 }
                 let name = &receiver.self_token;
@@ -107,5 +107,5 @@ impl VisitMut for NameLifetimes {
     // The lifetimes in `Fn(&T)` and `fn(&T)` belong to each call.
     fn visit_parenthesized_generic_arguments_mut(&mut self, _: &mut syn::ParenthesizedGenericArguments) {}
 
-    fn visit_type_bare_fn_mut(&mut self, _: &mut syn::TypeBareFn) {}
+    fn visit_type_fn_ptr_mut(&mut self, _: &mut syn::TypeFnPtr) {}
 }

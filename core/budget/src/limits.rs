@@ -63,7 +63,7 @@ pub enum LimitExceeded {
 /// alone always gets them.
 pub(crate) fn try_draw(own: usize, more: usize) -> bool {
     let fits = |drawn: usize| (drawn == own || drawn + more <= limits().node_memory).then_some(drawn + more);
-    DRAWN.fetch_update(Ordering::Relaxed, Ordering::Relaxed, fits).is_ok()
+    DRAWN.try_update(Ordering::Relaxed, Ordering::Relaxed, fits).is_ok()
 }
 
 /// Draws bytes even if the node doesn't have them.

@@ -1,17 +1,23 @@
-//! ECDHE on the curve P-521, which ring lacks. With TLS 1.2, a server uses a certificate on this curve only if the
-//! client offers the curve for key exchange too.
+//! The groups that a client offers for key exchange.
 
 use p521::ecdh::EphemeralSecret;
 use p521::elliptic_curve::Generate;
 use p521::{PublicKey, Sec1Point};
+use rustls::crypto::aws_lc_rs::kx_group::{SECP256R1, SECP384R1, X25519, X25519MLKEM768};
 use rustls::crypto::{ActiveKeyExchange, SharedSecret, SupportedKxGroup};
 use rustls::{Error, NamedGroup, PeerMisbehaved};
 
 /// First byte of an uncompressed point, the only form that TLS allows.
 const UNCOMPRESSED: u8 = 4;
 
+/// The handshake begins with a key of the first group. A post-quantum key would make that message longer than a packet,
+/// which some older servers and firewalls reject, so a server has to ask for one.
+pub static GROUPS: &[&dyn SupportedKxGroup] = &[X25519, SECP256R1, SECP384R1, &P521, X25519MLKEM768];
+
+/// ECDHE on the curve P-521, which rustls lacks. With TLS 1.2, a server uses a certificate on this curve only if the
+/// client offers the curve for key exchange too.
 #[derive(Debug)]
-pub struct P521;
+struct P521;
 
 struct Exchange {
     secret: EphemeralSecret,

@@ -6,7 +6,6 @@ mod ca_flag;
 mod chain;
 mod failure;
 mod key_exchange;
-mod signatures;
 mod verifier;
 
 use std::io;
@@ -14,7 +13,8 @@ use std::sync::Arc;
 
 pub use rustls::ClientConfig;
 use rustls::client::danger::ServerCertVerifier;
-use rustls::crypto::ring::default_provider;
+use rustls::crypto::CryptoProvider;
+use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 
 use self::authorities::Authorities;
@@ -49,9 +49,8 @@ impl Tls {
             Trust::Only(pem) => Some(Authorities::from_pem(pem)?),
             Trust::Unverified => None,
         };
-        let mut provider = default_provider();
-        provider.kx_groups.push(&key_exchange::P521);
-        let verifier = Arc::new(Verifier { authorities, built_in: provider.signature_verification_algorithms });
+        let provider = CryptoProvider { kx_groups: key_exchange::GROUPS.to_vec(), ..default_provider() };
+        let verifier = Arc::new(Verifier { authorities, algorithms: provider.signature_verification_algorithms });
         let builder = ClientConfig::builder_with_provider(Arc::new(provider));
         let builder = builder.with_safe_default_protocol_versions().map_err(io::Error::other)?;
         let config = builder.dangerous().with_custom_certificate_verifier(verifier.clone()).with_no_client_auth();

@@ -9,14 +9,12 @@ use webpki::{EndEntityCert, RawPublicKeyEntity};
 use super::authorities::Authorities;
 use super::chain;
 use super::failure::TrustError;
-use super::signatures::ADDITIONAL;
 
 #[derive(Debug)]
 pub struct Verifier {
     /// `None` accepts every certificate. The server must still have its key, since WinRM binds logins to it.
     pub authorities: Option<Authorities>,
-    /// The signature algorithms of ring.
-    pub built_in: WebPkiSupportedAlgorithms,
+    pub algorithms: WebPkiSupportedAlgorithms,
 }
 
 /// Returns a certificate's key, even if webpki can't read the certificate, as with X.509 version 1.
@@ -37,8 +35,7 @@ impl ServerCertVerifier for Verifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         if let Some(authorities) = &self.authorities {
-            let algorithms = [self.built_in.all, ADDITIONAL.all].concat();
-            chain::verify(certificate, intermediates, name, now, authorities, &algorithms)?;
+            chain::verify(certificate, intermediates, name, now, authorities, self.algorithms.all)?;
         }
         Ok(ServerCertVerified::assertion())
     }
@@ -51,7 +48,7 @@ impl ServerCertVerifier for Verifier {
     ) -> Result<HandshakeSignatureValid, Error> {
         let key = public_key(certificate)?;
         let key = RawPublicKeyEntity::try_from(&key).map_err(TrustError::from)?;
-        let schemes = self.built_in.mapping.iter().chain(ADDITIONAL.mapping);
+        let schemes = self.algorithms.mapping.iter();
         let mut algorithms = schemes.filter(|(scheme, _)| *scheme == signed.scheme).flat_map(|(_, all)| all.iter());
         if algorithms.any(|algorithm| key.verify_signature(*algorithm, message, signed.signature()).is_ok()) {
             Ok(HandshakeSignatureValid::assertion())
@@ -66,15 +63,11 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let is_built_in = self.built_in.supported_schemes().contains(&signed.scheme);
-        let algorithms = if is_built_in { &self.built_in } else { &ADDITIONAL };
-        verify_tls13_signature_with_raw_key(message, &public_key(certificate)?, signed, algorithms)
+        verify_tls13_signature_with_raw_key(message, &public_key(certificate)?, signed, &self.algorithms)
             .map_err(|_| TrustError::Key.into())
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        let mut schemes = self.built_in.supported_schemes();
-        schemes.push(SignatureScheme::ECDSA_NISTP521_SHA512);
-        schemes
+        self.algorithms.supported_schemes()
     }
 }

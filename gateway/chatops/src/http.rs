@@ -2,7 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use outbox::http::{failed, retry_after};
 use reqwest::{RequestBuilder, StatusCode};
 use serde_json::Value;

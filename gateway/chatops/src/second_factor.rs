@@ -8,7 +8,7 @@ use std::time::Duration;
 use data_encoding::BASE32_NOPAD;
 use domain::storage::conflict_retries::ConflictRetries;
 use domain::{Services, datastore};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use model::{Scope, SecondFactorUse, Timestamp, Versioned};
 use sha1::Sha1;
 use store::{Batch, StoreError, StoreExt};

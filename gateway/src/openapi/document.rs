@@ -105,7 +105,7 @@ fn operation(route: &Route, path: &str, generator: &mut SchemaGenerator) -> Valu
 
 fn operation_id(route: &Route) -> String {
     let method = route.method.as_str().to_lowercase();
-    let service = Some(route.service.name()).filter(|_| route.service != Service::Api);
+    let service = (route.service != Service::Api).then(|| route.service.name());
     let words = route.pattern.split(['/', '{', '}', '.']).filter(|word| !word.is_empty());
     [method.as_str()].into_iter().chain(service).chain(words).collect::<Vec<_>>().join("_")
 }

@@ -160,7 +160,7 @@ impl Server {
         adjust: impl FnOnce(&mut GatewayOptions),
     ) -> Self {
         // An earlier test in this process may have installed it.
-        drop(rustls::crypto::ring::default_provider().install_default());
+        drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
         let dir = tempfile::tempdir().unwrap();
         let bus = LocalBus::default();
         let packs = dir.path().join("packs");

@@ -19,7 +19,7 @@ mod tool;
 use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
 use nix::sys::signal::Signal;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use serde::{Deserialize, Serialize};
 use tokio::task::block_in_place;

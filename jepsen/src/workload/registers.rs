@@ -6,7 +6,7 @@ use anyhow::Result;
 use async_trait::async_trait;
 use e2e::Reply;
 use futures::future::join_all;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use reqwest::Method;
 use serde_json::json;

@@ -10,6 +10,7 @@ use anyhow::{Context, Result, ensure};
 use rustix::fs::{AtFlags, CWD, StatxAttributes, StatxFlags, statx};
 use serde::{Deserialize, Serialize};
 use walkdir::WalkDir;
+use walkdir::os::unix::MetadataExt as _;
 
 use crate::Installation;
 use crate::create::{names, on_servers};

@@ -42,7 +42,7 @@ fn move_paths(dir: &Path, name: &Path, data_dir: &Path) -> Result<()> {
             || file.starts_with("__editable__")
             || ["pyvenv.cfg", ".pth", ".egg-link"].iter().any(|ending| file.ends_with(ending));
         if may_have_path && let Some(text) = read_script(path)?.filter(|text| text.contains(old)) {
-            let permissions = found.metadata()?.permissions();
+            let permissions = path.symlink_metadata()?.permissions();
             files::replace(path, with_valid_shebang(text.replace(old, &new), &new).as_bytes(), 0o600)?;
             fs::set_permissions(path, permissions)?;
         }

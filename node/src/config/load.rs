@@ -69,7 +69,7 @@ pub fn load_local(data_dir: Option<&Path>, file: Option<&Path>) -> Result<Option
     Ok(Some(config))
 }
 
-/// A configuration file that is already parsed: figment's own parser is an older one, and its errors show whole lines.
+/// A configuration file that is already parsed, because the errors of figment's own parser show whole lines.
 struct File<'a> {
     path: &'a Path,
     table: toml::Table,
@@ -92,8 +92,13 @@ fn with_secrets(given: Figment, variables: impl Iterator<Item = (String, String)
         key.starts_with("telemetry.otlp_headers.")
             || ["password", "secret", "token"].iter().any(|end| key.ends_with(end))
     };
-    // A quoted value is text already.
-    let is_changed = |text: &str| !matches!(text.parse::<Value>(), Ok(Value::String(..)));
+    let is_changed = |text: &str| match text.parse::<Value>() {
+        // A quoted value is text already. One that figment can't parse loses the spaces around it.
+        Ok(Value::String(_, parsed)) => {
+            parsed == text.trim() && (parsed.contains([',', '[', ']', '{', '}']) || parsed.starts_with(['"', '\'']))
+        }
+        _ => true,
+    };
     variables.filter(|(key, text)| is_secret(key) && is_changed(text)).fold(given, Figment::merge)
 }
 
@@ -112,8 +117,8 @@ fn explain(errors: &figment::Error, sources: &Sources) -> ConfigError {
 }
 
 fn explain_one(error: &figment::Error, sources: &Sources) -> String {
-    let source = error.metadata.as_ref().and_then(|metadata| metadata.source.as_ref());
-    let file = source.and_then(|source| source.file_path());
+    let mut origins = error.origins().iter().filter_map(|origin| origin.metadata.source.as_ref());
+    let file = origins.find_map(|source| source.file_path());
     let place = |key: &str| file.map_or_else(|| sources.place_of_override(key), in_file);
     let path = error.path.join(".");
     let key = format!("key `{path}` ({})", place(&path));
@@ -285,7 +290,8 @@ mod tests {
 
     #[test]
     fn secrets_of_the_environment_are_texts() {
-        for (text, secret) in [("0123", "0123"), ("1e3", "1e3"), ("[x]", "[x]"), ("true", "true"), ("'12'", "'12'")] {
+        let exact = ["0123", "1e3", "[x]", "true", "'12'", " a,b ", "'ab "].map(|text| (text, text));
+        for (text, secret) in exact.into_iter().chain([(" ab ", "ab"), ("\"a,b \"", "a,b ")]) {
             let variables =
                 ["store.password", "telemetry.otlp_headers.x-key"].map(|key| (key.to_owned(), text.to_owned()));
             let environment =

@@ -2,10 +2,10 @@
 //! Kubernetes updates a volume, by replacing the link `..data`, looks like a change of the files.
 
 use std::collections::BTreeMap;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
+use walkdir::os::unix::MetadataExt;
 use walkdir::{DirEntry, WalkDir};
 
 const MAX_FILES: usize = 10_000;

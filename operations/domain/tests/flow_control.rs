@@ -8,7 +8,7 @@ use expr::criteria::{Effect, Selection};
 use model::rule::key::{EventRef, KeyState};
 use model::{FlowControl, Id, Timestamp};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 const SECOND: i64 = 1_000_000;

@@ -12,7 +12,7 @@ use async_trait::async_trait;
 use expr::{DecryptError, KeyRequest};
 use model::{Clock as _, Id, Object, SystemClock};
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 use test_support::workflows::open;
 use test_support::workflows::postgres::Schema;

@@ -7,7 +7,7 @@ use expr::DecryptError;
 use model::Id;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 use test_support::workflows::postgres::Schema;
 use test_support::workflows::sqlite::Database;
@@ -68,7 +68,7 @@ impl WorkflowHost for Recorder {
 /// Returns a value with `depth` levels, whose texts have characters that JSON or SQL treat specially.
 fn value(random: &mut StdRng, depth: usize) -> Value {
     const PIECES: [&str; 10] = ["a", "\"", "\\", "[", "]", "\0", "\u{1}document:", "\n", "\u{1f600}", "'"];
-    let text: String = PIECES.choose_multiple(random, 3).copied().collect();
+    let text: String = PIECES.sample(random, 3).copied().collect();
     match (depth, random.random_range(0..3)) {
         (0, 0) => random.random::<i64>().into(),
         (0, _) => text.into(),

@@ -13,7 +13,7 @@ use openraft::errors::{ClientWriteError, Fatal, RaftError as OpenraftError};
 use openraft::raft::linearizable_read::LinearizerOption;
 use openraft::{Config, Raft, RaftMetrics, ReadPolicy, ServerState, SnapshotPolicy};
 use parking_lot::Mutex;
-use rand::Rng;
+use rand::RngExt;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;

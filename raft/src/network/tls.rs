@@ -1,4 +1,4 @@
-//! Mutual TLS between nodes: rustls with ring, TLS 1.3 only.
+//! Mutual TLS between nodes: rustls, TLS 1.3 only.
 //!
 //! Both sides verify that certificates were issued by the cluster's authority. A certificate identifies one node: by
 //! its common name or, without one, by its only DNS name. A connection to a known member requires exactly that name.
@@ -146,7 +146,7 @@ impl Tls {
 }
 
 pub fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
+    Arc::new(rustls::crypto::aws_lc_rs::default_provider())
 }
 
 fn modification_times(files: &TlsFiles) -> [Option<SystemTime>; 3] {
@@ -241,7 +241,7 @@ pub fn issued_at(certificate: &CertificateDer<'_>) -> u64 {
 
 /// SHA-256 of a certificate in hex.
 pub fn fingerprint(certificate: &[u8]) -> String {
-    format!("{:x}", Sha256::digest(certificate))
+    hex::encode(Sha256::digest(certificate))
 }
 
 /// Returns the settings for a node that has no certificate yet and knows only the authority's fingerprint.

@@ -15,7 +15,7 @@ pub struct AuthorityKey {
 impl AuthorityKey {
     /// Returns `None` for a key that is damaged or of an unsupported type.
     pub fn new(der: &PrivateKeyDer<'_>) -> Option<Self> {
-        let key = rustls::crypto::ring::sign::any_supported_type(der).ok()?;
+        let key = rustls::crypto::aws_lc_rs::sign::any_supported_type(der).ok()?;
         let public = SubjectPublicKeyInfo::from_der(&key.public_key()?).ok()?;
         let schemes = [
             (SignatureScheme::ECDSA_NISTP256_SHA256, &rcgen::PKCS_ECDSA_P256_SHA256),

@@ -269,7 +269,7 @@ impl State {
     /// SHA-256 of the state's canonical form in hex. It is equal on all replicas at the same log index.
     pub fn hash(&self) -> String {
         // A struct of ordered maps and plain values can always be serialised.
-        format!("{:x}", Sha256::digest(serde_json::to_vec(self).unwrap_or_default()))
+        hex::encode(Sha256::digest(serde_json::to_vec(self).unwrap_or_default()))
     }
 
     /// The version of commands that all members have agreed on.

@@ -135,7 +135,7 @@ fn load(database: &Database) -> io::Result<Memory> {
     let txn = database.begin_read().map_err(io_error)?;
     let log = txn.open_table(LOG).map_err(io_error)?;
     let mut entries = BTreeMap::new();
-    for row in ReadableTable::range::<u64>(&log, ..).map_err(io_error)? {
+    for row in log.range(..).map_err(io_error)? {
         let (index, record) = row.map_err(io_error)?;
         entries.insert(index.value(), decode::<EntryRecord>(record.value())?.into_entry());
     }

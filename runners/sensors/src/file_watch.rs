@@ -5,6 +5,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use digest_io::IoWrapper;
 use sha2::{Digest, Sha256};
 use tokio::sync::watch;
 
@@ -104,9 +105,9 @@ fn times(path: &Path) -> Option<(u64, i64, i64, u64)> {
 /// Returns the hash of a regular file. Others are skipped: a device may be endless, and opening a pipe may block.
 fn content(path: &Path) -> Option<[u8; 32]> {
     std::fs::metadata(path).ok().filter(std::fs::Metadata::is_file)?;
-    let mut hash = Sha256::new();
+    let mut hash = IoWrapper(Sha256::new());
     std::io::copy(&mut std::fs::File::open(path).ok()?, &mut hash).ok()?;
-    Some(hash.finalize().into())
+    Some(hash.0.finalize().into())
 }
 
 /// Waits until a check finds a changed file. `read` holds the files that the process has read, whose state is recorded at

@@ -45,7 +45,7 @@ impl CaptureBudget {
         self.own -= own;
         let rest = wanted - own;
         let Some(common) = self.common.as_ref().filter(|_| rest > 0) else { return own };
-        let before = common.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| Some(left.saturating_sub(rest)));
+        let before = common.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| Some(left.saturating_sub(rest)));
         own + rest.min(before.unwrap_or_default())
     }
 }

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
+use aws_lc_rs::digest::{Context, SHA256};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
-use ring::digest::{Context, SHA256};
 
 use super::command::Mentions;
 use super::upload::{Content, Upload};

@@ -31,11 +31,8 @@ pub async fn begin(user: &str, password: &str, host: &str) -> Result<(SecurityCo
     let network = Kdc(Handle::current());
     // Blocks: it derives keys in thousands of rounds, and reads the KDC's address from files.
     let begun = tokio::task::spawn_blocking(move || {
-        let config = KerberosConfig {
-            kdc_resolution: KdcResolution::KdcUrl(kdc(&name, &domain)),
-            client_computer_name: nix::unistd::gethostname()
-                .map_or_else(|_| String::new(), |name| name.to_string_lossy().into_owned()),
-        };
+        let computer = nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned();
+        let config = KerberosConfig::new(KdcResolution::KdcUrl(kdc(&name, &domain)), computer);
         let context = SspiContext::Kerberos(Kerberos::new_client_from_config(config)?);
         let mut context = SecurityContext::new(context, &name, &domain, &password, &host);
         let token = context.next_token(Vec::new(), Some(&network))?;

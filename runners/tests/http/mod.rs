@@ -11,7 +11,7 @@ use server::serve;
 use test_services::cancel;
 
 async fn bed() -> Bed {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let bed = Bed::new().await;
     bed.add_core().await;
     bed

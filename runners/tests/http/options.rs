@@ -10,7 +10,7 @@ use crate::common::Bed;
 use crate::http::server::{proxy, serve, serve_tls};
 
 pub async fn bed() -> Bed {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let bed = Bed::new().await;
     let parameters = json!({
         "method": {"type": "string"}, "params": {}, "auth": {},

@@ -112,6 +112,24 @@ async fn through_several_hops() {
     assert_eq!((status, &result["inner"]["stdout"]), (Status::Succeeded, &json!("in")), "{result} {}", second.log());
 }
 
+/// Hardened hosts offer few of them.
+#[tokio::test(flavor = "multi_thread")]
+async fn each_secure_key_exchange_is_enough() {
+    for exchange in [
+        "curve25519-sha256",
+        "ecdh-sha2-nistp256",
+        "ecdh-sha2-nistp384",
+        "ecdh-sha2-nistp521",
+        "diffie-hellman-group14-sha256",
+        "diffie-hellman-group16-sha512",
+    ] {
+        let Some(sshd) = Sshd::with("127.0.0.1", &format!("KexAlgorithms {exchange}"), None) else { return };
+        let given = json!({"hosts": here(&sshd), "cmd": "true"});
+        let (status, result) = bed(&sshd, |_| {}).await.run("core.remote", given).await;
+        assert_eq!(status, Status::Succeeded, "{exchange}: {result}");
+    }
+}
+
 /// A host that knows no algorithm that is still secure.
 #[tokio::test(flavor = "multi_thread")]
 async fn old_algorithms_are_used_if_allowed() {

@@ -182,7 +182,7 @@ impl SchedulerState {
         let mut routine: BTreeMap<&str, Option<u32>> =
             self.recent_grants.due_keys(now).map(|key| (key, None)).collect();
         let mut doubtful = Vec::new();
-        for (key, threshold) in awaited.into_iter().choose_multiple(&mut rand::rng(), count) {
+        for (key, threshold) in awaited.into_iter().sample(&mut rand::rng(), count) {
             if has_doubts {
                 routine.remove(key);
                 doubtful.push((key.to_owned(), threshold));

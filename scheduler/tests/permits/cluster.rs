@@ -35,7 +35,7 @@ impl Random {
             x ^= x << 25;
             x ^ (x >> 27)
         };
-        let before = self.0.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |x| Some(next(x))).unwrap();
+        let before = self.0.try_update(Ordering::SeqCst, Ordering::SeqCst, |x| Some(next(x))).unwrap();
         (next(before).wrapping_mul(0x2545_f491_4f6c_dd1d) >> 33) % bound
     }
 }

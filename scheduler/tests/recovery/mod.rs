@@ -96,7 +96,7 @@ async fn executions_of_a_dead_session_are_abandoned_at_once() {
     let alive = running(&bench, 2).await;
     // It gets the live sessions during one sweep only, once for each status. So that sweep decides, or none does.
     let answers = AtomicU32::new(5);
-    let is_told = move || answers.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
+    let is_told = move || answers.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
     let role = backup_told_by(&bench, session("n1", 2), move || is_told().then(|| vec![session("n1", 2)]));
     let abandoned = bench.becomes(lost.id, Status::Abandoned).await;
     let canceled = bench.becomes(canceling.id, Status::Canceled).await;

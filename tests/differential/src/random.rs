@@ -1,7 +1,7 @@
 //! The random numbers of one case.
 
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 /// Random numbers that depend only on the seed and the number of the case.
 pub struct Random(StdRng);

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use fuzz::TARGETS;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 const MUTATIONS_PER_SEED: usize = 100;
 

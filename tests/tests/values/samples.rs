@@ -1,6 +1,6 @@
 //! The awkward values.
 
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use serde_json::Value;
 

@@ -120,7 +120,7 @@ impl Drop for StandIn {
 impl StandIn {
     pub async fn start(kind: ServiceKind) -> Self {
         // A second installation in the same process fails, which is harmless.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let chat = Arc::new(Chat { kind, url, content: watch::Sender::default() });

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use chrono::NaiveDateTime;
-use hmac::digest::KeyInit;
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use model::Timestamp;
 use model::trigger::webhook::SignatureAlgorithm;
 use sha1::Sha1;
@@ -65,7 +64,7 @@ impl Claim<'_> {
     }
 
     fn is_signed_with<M: Mac + KeyInit>(&self, key: &[u8], body: &[u8]) -> bool {
-        <M as Mac>::new_from_slice(key).is_ok_and(|mac| {
+        M::new_from_slice(key).is_ok_and(|mac| {
             let expected = mac.chain_update(&self.preamble).chain_update(body).finalize().into_bytes();
             self.signatures.iter().any(|signature| signature.ct_eq(&expected).into())
         })

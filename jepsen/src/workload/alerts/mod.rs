@@ -14,7 +14,7 @@ use async_trait::async_trait;
 use e2e::Reply;
 use futures::future::join_all;
 use model::{Status, Timestamp};
-use rand::Rng;
+use rand::RngExt;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::json;

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use model::Status;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use reqwest::Method;
@@ -84,7 +84,7 @@ impl Client<'_> {
 
     fn plan(&self, turn: usize, intent: Intent, rng: &mut StdRng) -> Rollout {
         let count = rng.random_range(2..=BATCHES.iter().sum::<usize>());
-        let hosts = Vec::from_iter(self.context.ssh_hosts.choose_multiple(rng, count).map(|host| host.name.clone()));
+        let hosts = Vec::from_iter(self.context.ssh_hosts.sample(rng, count).map(|host| host.name.clone()));
         Rollout {
             key: format!("{}-fleet-{}-{turn}", self.context.tag, self.number),
             fails_on: hosts.choose(rng).filter(|_| intent == Intent::RollBack).cloned(),

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs::DirEntry;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -13,6 +12,7 @@ use domain::executions::record::unfinished;
 use model::{Execution, Key, Resource};
 use store::{Condition, Order, StoreExt};
 use walkdir::WalkDir;
+use walkdir::os::unix::MetadataExt;
 
 use super::draft::{delete_in_background, is_draft};
 use super::managed_link::{REPLACED, entries, mark_targets_used, take_expired, take_if_older};

@@ -1,12 +1,13 @@
 //! Owners and groups of the files of packs and virtualenvs. Blocks.
 
-use std::fs::{Metadata, Permissions};
+use std::fs::Permissions;
 use std::io;
-use std::os::unix::fs::{MetadataExt, PermissionsExt, lchown};
+use std::os::unix::fs::{PermissionsExt, lchown};
 use std::path::Path;
 
 use nix::unistd::{Group, getegid, geteuid};
-use walkdir::WalkDir;
+use walkdir::os::unix::MetadataExt as _;
+use walkdir::{Metadata, WalkDir};
 
 /// Mode of files: the group may read and write.
 const GROUP_FILE_MODE: u32 = 0o060;
@@ -53,7 +54,7 @@ fn each(path: &Path, change: impl Fn(&Path, &Metadata) -> io::Result<()>) -> io:
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::{chown, symlink};
+    use std::os::unix::fs::{MetadataExt, chown, symlink};
 
     use super::*;
 

@@ -2,10 +2,9 @@
 //!
 //! A pack may contain directories, regular files, and links that stay inside of it. Links are never followed here.
 
-use std::fs::FileType;
 use std::path::{Component, Path, PathBuf};
 
-use walkdir::WalkDir;
+use walkdir::{FileType, WalkDir};
 
 use crate::error::{InstallError, Result};
 

@@ -3,7 +3,7 @@
 use model::Object;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 const TASKS: [&str; 7] = ["first", "my-task", "my_task", "retry", "check", "a-b-c", "last"];

@@ -1,7 +1,7 @@
 //! Random workflows with random outcomes, pauses, cancellations and re-runs.
 
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use test_support::quick_or_full;
 use workflow::engine::ControlOperation;
 use workflow::orquesta::Status;

@@ -278,7 +278,7 @@ async fn nodes_leave_in_a_flood_of_events() {
     let cluster = fresh_cluster();
     let sender = TestBus::open(options(vec![url.clone()], &cluster)).await;
     let flood = async {
-        for n in 0.. {
+        for n in 0..u64::MAX {
             sender.publish(cancel(n));
             tokio::task::yield_now().await;
         }

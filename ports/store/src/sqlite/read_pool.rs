@@ -42,7 +42,7 @@ impl ReadPool {
         let watched = Arc::downgrade(&caller);
         let run = move |_permit: OwnedSemaphorePermit| {
             let idle = pool.idle.lock().pop();
-            let connection = idle.map_or_else(|| pool.options.connect(), Ok).map_err(StoreError::from)?;
+            let mut connection = idle.map_or_else(|| pool.options.connect(), Ok).map_err(StoreError::from)?;
             let is_abandoned = move || watched.strong_count() == 0;
             connection.progress_handler(CANCEL_CHECK_OPS, Some(is_abandoned)).map_err(StoreError::from)?;
             let found = read(&connection)?;

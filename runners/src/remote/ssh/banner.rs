@@ -7,8 +7,8 @@
 use std::borrow::Cow;
 use std::io;
 
-use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
-use russh::keys::ssh_key::Mpint;
+use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
+use russh::keys::ssh_encoding::{Encode as _, MpintRef};
 use russh::{Preferred, cipher, kex};
 use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -55,9 +55,8 @@ pub fn restrict(preferred: &mut Preferred) {
 impl InboundKey {
     /// Derives the key from a session's first exchange, whose hash is also the session's id.
     pub fn derive(shared_secret: &[u8], session_id: &[u8]) -> Option<Self> {
-        let secret = Mpint::from_positive_bytes(shared_secret);
-        let length = u32::try_from(secret.as_bytes().len()).ok()?.to_be_bytes();
-        let common = Sha256::new().chain_update(length).chain_update(secret.as_bytes()).chain_update(session_id);
+        let secret = MpintRef::from_bytes(shared_secret).ok()?.encode_vec().ok()?;
+        let common = Sha256::new().chain_update(secret).chain_update(session_id);
         let derive = |letter: u8| common.clone().chain_update([letter]).chain_update(session_id).finalize();
         let (nonce, key) = (derive(b'B'), derive(b'D'));
         Some(Self {

@@ -1,6 +1,6 @@
 //! Decryption of private keys in the traditional PEM format, which `openssl` and older versions of `ssh-keygen` write.
 
-use aes::cipher::{BlockDecryptMut as _, KeyIvInit as _, block_padding::Pkcs7};
+use aes::cipher::{BlockModeDecrypt as _, KeyIvInit as _, block_padding::Pkcs7};
 use aes::{Aes128, Aes192, Aes256};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -21,7 +21,7 @@ pub fn decrypt(text: &str, passphrase: &str) -> Option<String> {
     let key = |size| derive_key(passphrase.as_bytes(), &iv, size);
     macro_rules! decrypt {
         ($cipher:ty, $size:literal) => {
-            cbc::Decryptor::<$cipher>::new_from_slices(&key($size)?, &iv).ok()?.decrypt_padded_vec_mut::<Pkcs7>(&body)
+            cbc::Decryptor::<$cipher>::new_from_slices(&key($size)?, &iv).ok()?.decrypt_padded_vec::<Pkcs7>(&body)
         };
     }
     let plain = match cipher {

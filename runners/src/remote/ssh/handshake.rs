@@ -133,7 +133,8 @@ impl Handshaker {
     }
 
     fn config(&self) -> Config {
-        let mut config = Config { keepalive_interval: Some(KEEPALIVE), ..Config::default() };
+        let mut config = Config::default();
+        config.keepalive_interval = Some(KEEPALIVE);
         let preferred = &mut config.preferred;
         preferred.kex.to_mut().extend(MORE_KEY_EXCHANGES);
         preferred.cipher.to_mut().push(cipher::AES_128_GCM);

@@ -4,12 +4,12 @@ use std::collections::HashSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, stream};
 use model::{Id, Object};
-use ring::digest::{SHA256, digest};
 use serde_json::Value;
 
 use super::SshClient;

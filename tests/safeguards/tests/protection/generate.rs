@@ -1,7 +1,7 @@
 //! Makes a scenario from a seed.
 
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::scenario::{
     FLAKY, HEALTH, INNER, OFFERED, OFFERED_TOUCH, OUTER, PolicyName, Protection, Scenario, Source, Step, TOUCH, Task,

@@ -2,7 +2,7 @@
 
 use model::BulkChange;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::*;
 

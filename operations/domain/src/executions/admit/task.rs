@@ -172,7 +172,7 @@ impl<'a> Task<'a> {
                 services,
                 editor,
                 parent.registered_action(),
-                Some(self.action).filter(|_| !self.is_own_step()),
+                (!self.is_own_step()).then_some(self.action),
             )
             .await?;
             let registered = services.catalog.action(self.action).await?;

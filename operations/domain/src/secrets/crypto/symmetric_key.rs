@@ -1,11 +1,11 @@
 //! Symmetric encryption, compatible with Keyczar and so with StackStorm.
 
-use aes::cipher::{BlockDecryptMut, BlockEncryptMut, KeyIvInit, block_padding::Pkcs7};
+use aes::cipher::{BlockModeDecrypt, BlockModeEncrypt, KeyIvInit, block_padding::Pkcs7};
 use aes::{Aes128, Aes192, Aes256};
 use base64::Engine;
 use base64::alphabet::URL_SAFE;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use serde_json::{Value, json};
 use sha1::Sha1;
 use sha2::{Digest as _, Sha512};
@@ -83,11 +83,11 @@ impl SymmetricKey {
         let key = &self.aes_key;
         let ciphertext = match key.len() {
             16 => cbc::Encryptor::<Aes128>::new_from_slices(key, &iv)
-                .map(|aes| aes.encrypt_padded_vec_mut::<Pkcs7>(plaintext)),
+                .map(|aes| aes.encrypt_padded_vec::<Pkcs7>(plaintext)),
             24 => cbc::Encryptor::<Aes192>::new_from_slices(key, &iv)
-                .map(|aes| aes.encrypt_padded_vec_mut::<Pkcs7>(plaintext)),
+                .map(|aes| aes.encrypt_padded_vec::<Pkcs7>(plaintext)),
             _ => cbc::Encryptor::<Aes256>::new_from_slices(key, &iv)
-                .map(|aes| aes.encrypt_padded_vec_mut::<Pkcs7>(plaintext)),
+                .map(|aes| aes.encrypt_padded_vec::<Pkcs7>(plaintext)),
         };
         let ciphertext = ciphertext.map_err(|_| error("the AES key has the wrong size"))?;
         let mut message = HEADER.to_vec();
@@ -118,13 +118,13 @@ impl SymmetricKey {
         let plain = match key.len() {
             16 => cbc::Decryptor::<Aes128>::new_from_slices(key, iv)
                 .ok()
-                .and_then(|aes| aes.decrypt_padded_vec_mut::<Pkcs7>(body).ok()),
+                .and_then(|aes| aes.decrypt_padded_vec::<Pkcs7>(body).ok()),
             24 => cbc::Decryptor::<Aes192>::new_from_slices(key, iv)
                 .ok()
-                .and_then(|aes| aes.decrypt_padded_vec_mut::<Pkcs7>(body).ok()),
+                .and_then(|aes| aes.decrypt_padded_vec::<Pkcs7>(body).ok()),
             _ => cbc::Decryptor::<Aes256>::new_from_slices(key, iv)
                 .ok()
-                .and_then(|aes| aes.decrypt_padded_vec_mut::<Pkcs7>(body).ok()),
+                .and_then(|aes| aes.decrypt_padded_vec::<Pkcs7>(body).ok()),
         };
         plain.ok_or_else(|| error("Invalid or malformed ciphertext"))
     }

@@ -89,7 +89,7 @@ impl Run {
             status: Status::Requested,
             outcome: state.into(),
             requested: now,
-            started: Some(now).filter(|_| !matches!(state, CellState::Waiting | CellState::NotStarted)),
+            started: (!matches!(state, CellState::Waiting | CellState::NotStarted)).then_some(now),
             ended: None,
             continues: None,
             hosts: Vec::new(),
