@@ -20,6 +20,8 @@ ROOT = Path(__file__).resolve().parent.parent
 RESULTS = ROOT / "target/bench"
 PAGES = [ROOT / "docs/reference/benchmarks.md", ROOT / "README.md"]
 BLOCK = re.compile(r"(<!-- bench: ([\w-]+) -->\n).*?(<!-- /bench -->)", re.DOTALL)
+# The exit status of a part that has measured everything, and missed a target. It fails the run, but its figures are published.
+MISSED_STATUS = 3
 
 
 @dataclass(frozen=True)
@@ -265,10 +267,14 @@ def run_part(part: str, bin_dir: Path) -> bool:
     return status == 0
 
 
+def status_of(part: str) -> int | None:
+    outcome = RESULTS / f"{part}.json"
+    return int(json.loads(outcome.read_text())["status"]) if outcome.exists() else None
+
+
 def figures(row: Row) -> list[str]:
-    """Returns nothing unless the part has succeeded and printed the row's line."""
-    outcome = RESULTS / f"{row.part}.json"
-    if not outcome.exists() or json.loads(outcome.read_text())["status"] != 0:
+    """Returns nothing unless the part has run to its end and printed the row's line."""
+    if status_of(row.part) not in (0, MISSED_STATUS):
         return []
     pattern = re.escape(row.pattern).replace(r"\*", ".*?").replace(r"\#", r"([+-]?\d+(?:\.\d+)?)")
     found = re.search("^" + pattern, (RESULTS / f"{row.part}.txt").read_text(), re.MULTILINE)
@@ -279,7 +285,9 @@ def figures(row: Row) -> list[str]:
 def block(name: str) -> str:
     if name == "subject":
         subject = Subject.recorded()
-        return f"Measured with `make bench`: Squall {subject.version} on {subject.machine}.\n"
+        missed = ", ".join(f"`{part}`" for part in PUBLISHED_PARTS if status_of(part) == MISSED_STATUS)
+        failure = f"The run failed, because these parts missed a target: {missed}.\n" if missed else ""
+        return f"Measured with `make bench`: Squall {subject.version} on {subject.machine}.\n{failure}"
     header, rows = TABLES[name]
     lines = [f"| {header} |", "|---" * len(header.split("|")) + "|"]
     lines += [f"| {row.label} | {row.cells.format(*figures(row))} |" for row in rows]
@@ -288,7 +296,7 @@ def block(name: str) -> str:
 
 def write() -> None:
     if missing := [f"  {row.part}: {row.pattern!r}" for row in ROWS if not figures(row)]:
-        sys.exit("\n".join(["Nothing was written. No successful part has printed these figures:", *missing]))
+        sys.exit("\n".join(["Nothing was written. No complete part has printed these figures:", *missing]))
     texts = {page: page.read_text() for page in PAGES}
     marked = {found[2] for text in texts.values() for found in BLOCK.finditer(text)}
     if unmatched := marked ^ {"subject", *TABLES}:

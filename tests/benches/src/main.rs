@@ -14,14 +14,17 @@ mod measure;
 mod packs;
 mod server;
 mod stats;
+mod target;
 
 use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::limits::Limits;
+use crate::target::{MISSED_STATUS, Missed};
 
 /// Load generator for a single box.
 #[derive(Debug, Parser)]
@@ -46,8 +49,17 @@ struct Arguments {
     measurements: Vec<String>,
 }
 
-fn main() -> Result<()> {
-    let arguments = Arguments::parse();
+fn main() -> Result<ExitCode> {
+    match run(Arguments::parse()) {
+        Err(error) if error.is::<Missed>() => {
+            eprintln!("{error}");
+            Ok(ExitCode::from(MISSED_STATUS))
+        }
+        result => result.map(|()| ExitCode::SUCCESS),
+    }
+}
+
+fn run(arguments: Arguments) -> Result<()> {
     let mut bin_dirs = arguments.bin_dir;
     if bin_dirs.is_empty() {
         bin_dirs.push(std::env::current_exe()?.parent().context("no parent directory")?.to_owned());

@@ -12,6 +12,7 @@ use tokio::process::Command;
 use super::Bench;
 use super::remote_steps::{report, rounds};
 use crate::load::{number, one};
+use crate::target;
 
 const DEFAULT_MIB: usize = 2048;
 const MAX_RATIO_TO_SSH: f64 = 1.5;
@@ -55,8 +56,11 @@ pub async fn run(bench: &Bench) -> Result<()> {
     let growth = server.peak_mb() - before;
     let ratio = report(&format!("a copy of {mib} MiB against a pipe of two ssh commands"), &times);
     println!("growth of the node's memory during these copies: {growth:.0} MB");
-    ensure!(ratio <= MAX_RATIO_TO_SSH, "the copy took more than {MAX_RATIO_TO_SSH} times as long as ssh");
-    ensure!(growth < MAX_GROWTH_MB, "the node's memory grew by {MAX_GROWTH_MB} MB or more");
+    target::require(
+        ratio <= MAX_RATIO_TO_SSH,
+        format!("the copy took more than {MAX_RATIO_TO_SSH} times as long as ssh"),
+    )?;
+    target::require(growth < MAX_GROWTH_MB, format!("the node's memory grew by {MAX_GROWTH_MB} MB or more"))?;
     Ok(())
 }
 

@@ -16,6 +16,7 @@ use super::Bench;
 use crate::client::Client;
 use crate::load::one;
 use crate::server::Server;
+use crate::target;
 
 const HOSTS: usize = if cfg!(debug_assertions) { 12 } else { 200 };
 const SERVERS: usize = 4;
@@ -61,10 +62,10 @@ pub async fn run(bench: &Bench) -> Result<()> {
         println!("fleet: Ansible is left out, because ansible-playbook isn't on the PATH");
     }
     known_hosts(bench, &fleet).await?;
-    ensure!(
+    target::require(
         cfg!(debug_assertions) || ratio <= MAX_RATIO_TO_SSH,
-        "Squall took more than {MAX_RATIO_TO_SSH} times as long as ssh"
-    );
+        format!("Squall took more than {MAX_RATIO_TO_SSH} times as long as ssh"),
+    )?;
     Ok(())
 }
 

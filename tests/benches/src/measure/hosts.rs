@@ -12,6 +12,7 @@ use crate::client::Client;
 use crate::load::one;
 use crate::server::Server;
 use crate::stats::Samples;
+use crate::target;
 
 const FLEET: usize = 200;
 const FEW: usize = 10;
@@ -29,8 +30,14 @@ pub async fn run(bench: &Bench) -> Result<()> {
     let to_plain = against_plain(&sshd, &mut many.1).await?;
     let to_few = against_few([&mut few, &mut many]).await?;
     first_pages([&mut few, &mut many]).await?;
-    ensure!(to_plain <= MAX_RATIO_TO_PLAIN, "registered hosts took more than {MAX_RATIO_TO_PLAIN} times as long");
-    ensure!(to_few <= MAX_RATIO_TO_FEW, "a host among {MANY} cost more than {MAX_RATIO_TO_FEW} times as much");
+    target::require(
+        to_plain <= MAX_RATIO_TO_PLAIN,
+        format!("registered hosts took more than {MAX_RATIO_TO_PLAIN} times as long"),
+    )?;
+    target::require(
+        to_few <= MAX_RATIO_TO_FEW,
+        format!("a host among {MANY} cost more than {MAX_RATIO_TO_FEW} times as much"),
+    )?;
     Ok(())
 }
 

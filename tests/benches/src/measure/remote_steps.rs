@@ -13,6 +13,7 @@ use crate::client::Client;
 use crate::cost::spread;
 use crate::load::{number, one};
 use crate::server::Server;
+use crate::target;
 
 const SCRIPT: &str = "#!/bin/bash\nuname\n";
 const ROUND_TRIP: Duration = Duration::from_millis(200);
@@ -36,14 +37,14 @@ pub async fn run(bench: &Bench) -> Result<()> {
     super::register(&mut client, "far").await?;
     let to_command = distant_host(&sshd, &mut client).await?;
     let to_script = fleet(&sshd, &server, &mut client).await?;
-    ensure!(
+    target::require(
         to_command <= MAX_RATIO_TO_COMMAND,
-        "a step took more than {MAX_RATIO_TO_COMMAND} times as long as a command"
-    );
-    ensure!(
+        format!("a step took more than {MAX_RATIO_TO_COMMAND} times as long as a command"),
+    )?;
+    target::require(
         to_script <= MAX_CPU_RATIO_TO_SCRIPT,
-        "steps cost the node more than {MAX_CPU_RATIO_TO_SCRIPT} times as much"
-    );
+        format!("steps cost the node more than {MAX_CPU_RATIO_TO_SCRIPT} times as much"),
+    )?;
     Ok(())
 }
 

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use super::Bench;
 use crate::client::{Client, field};
 use crate::server::Server;
+use crate::target;
 
 const FEW: usize = 100;
 const MANY: usize = 1_000;
@@ -60,7 +61,10 @@ pub async fn run(bench: &Bench) -> Result<()> {
          the storage ({:.1} against {:.1} ms, {:.0} against {:.0} bytes)",
         many.cpu_millis, few.cpu_millis, many.bytes, few.bytes
     );
-    ensure!(cpu.max(storage) <= MAX_RATIO, "an item among {MANY} hosts cost more than {MAX_RATIO} times as much");
+    target::require(
+        cpu.max(storage) <= MAX_RATIO,
+        format!("an item among {MANY} hosts cost more than {MAX_RATIO} times as much"),
+    )?;
     Ok(())
 }
 
