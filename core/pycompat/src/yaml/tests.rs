@@ -233,6 +233,20 @@ fn block_scalars_end_as_their_text_ends() {
     assert_eq!(load("  a: |+\n\n  b: 1"), Ok(json!({"a": "\n", "b": 1})));
 }
 
+/// Versions of the parser differ in these. PyYAML rejects the last three.
+#[test]
+fn texts_that_released_versions_have_read_keep_their_values() {
+    for (text, expected) in [
+        ("k: |\n  x\n  ", json!("x\n")),
+        ("k: |+1\n  ", json!(" ")),
+        ("k: [>=1, |]\n", json!([">=1", "|"])),
+        ("k: |\n  echo \u{1b}[0m\n", json!("echo \u{1b}[0m\n")),
+        ("k: 1 # \u{9f}\n", json!(1)),
+    ] {
+        assert_eq!(load(text), Ok(json!({"k": expected})), "{text:?}");
+    }
+}
+
 #[test]
 fn later_merge_keys_win_and_earlier_mappings_of_a_list() {
     let base = "a: &a {x: 1, z: 0}\nb: &b {x: 2, y: 1}\nc:\n";
