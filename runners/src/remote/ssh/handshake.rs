@@ -22,6 +22,8 @@ use crate::remote::options::SshOptions;
 /// Interval between keep-alive messages. A host that leaves three of them unanswered counts as lost.
 const KEEPALIVE: Duration = Duration::from_secs(15);
 
+/// Some hardened hosts offer only these. The SSH library doesn't by itself.
+const LARGE_GROUPS: [kex::Name; 4] = [kex::DH_G18_SHA512, kex::DH_G17_SHA512, kex::DH_G16_SHA512, kex::DH_G15_SHA512];
 /// Algorithms that the SSH library knows but doesn't offer by itself. They are the last choice.
 const MORE_KEY_EXCHANGES: [kex::Name; 3] = [kex::ECDH_SHA2_NISTP256, kex::ECDH_SHA2_NISTP384, kex::ECDH_SHA2_NISTP521];
 const LEGACY_KEY_EXCHANGES: [kex::Name; 3] = [kex::DH_G14_SHA1, kex::DH_GEX_SHA1, kex::DH_G1_SHA1];
@@ -136,7 +138,10 @@ impl Handshaker {
         let mut config = Config::default();
         config.keepalive_interval = Some(KEEPALIVE);
         let preferred = &mut config.preferred;
-        preferred.kex.to_mut().extend(MORE_KEY_EXCHANGES);
+        let exchanges = preferred.kex.to_mut();
+        let smallest_group = exchanges.iter().position(|name| *name == kex::DH_G14_SHA256).unwrap_or(exchanges.len());
+        exchanges.splice(smallest_group..smallest_group, LARGE_GROUPS);
+        exchanges.extend(MORE_KEY_EXCHANGES);
         preferred.cipher.to_mut().push(cipher::AES_128_GCM);
         if self.legacy_algorithms {
             // By default the library rejects groups with less than 3072 bits.
