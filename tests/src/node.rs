@@ -37,14 +37,14 @@ pub struct Node {
     _temporary: Option<tempfile::TempDir>,
 }
 
-/// Returns the path of a binary: `SQUALL_TEST_BIN_DIR/<name>`, or the one that Cargo built beside this test.
+/// Returns the path of a binary: `SQUALL_TEST_BIN_DIR/<name>`, or the one that Cargo built with this test.
 pub fn binary(name: &str) -> PathBuf {
     if let Some(dir) = std::env::var_os("SQUALL_TEST_BIN_DIR") {
         return PathBuf::from(dir).join(name);
     }
     let test = std::env::current_exe().expect("a running test has a path");
-    let profile = test.parent().and_then(Path::parent).expect("tests lie in target/<profile>/deps");
-    let path = profile.join(name);
+    let profile = test.ancestors().find(|folder| folder.join(".cargo-lock").is_file());
+    let path = profile.expect("Cargo locks the directory of a profile, below which its tests are").join(name);
     assert!(path.is_file(), "{} isn't built: run `cargo build --bins` (make test does)", path.display());
     path
 }
