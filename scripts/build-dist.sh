@@ -31,6 +31,8 @@ SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
 # Otherwise the crate const-random, which the MongoDB driver's macros need, takes another number for each build.
 export CONST_RANDOM_SEED=squall
+# Otherwise the programs would link an AWS-LC that is installed on this machine.
+export AWS_LC_SYS_USE_SYSTEM=0
 
 build() { # cargo's options
     "$cargo" build --locked --profile "$profile" "$@"
