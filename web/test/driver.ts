@@ -3,7 +3,6 @@
  * and answers each with a line. Values are texts here, so that nothing but the UI can round them.
  */
 import { readFileSync } from "node:fs";
-import { createInterface } from "node:readline";
 import type { Locator, Page } from "playwright-core";
 import { TIMEOUT } from "./api.ts";
 import { launch } from "./chromium.ts";
@@ -68,12 +67,22 @@ export async function drive(node: string, password: string): Promise<void> {
     await page.getByLabel("Password", { exact: true }).fill(password);
     await page.getByRole("button", { name: "Sign in" }).click();
     await page.getByRole("navigation", { name: "Pages" }).waitFor();
-    for await (const line of createInterface({ input: process.stdin })) {
+    for await (const line of inputLines()) {
       console.log(JSON.stringify(await perform(page, JSON.parse(line))));
     }
     await page.unrouteAll({ behavior: "ignoreErrors" });
   } finally {
     await browser.close();
     await pages.close();
+  }
+}
+
+/** Splits only at line feeds. `readline` also splits at U+2028 and U+2029, which JSON strings may contain. */
+async function* inputLines(): AsyncGenerator<string> {
+  let rest = "";
+  for await (const chunk of process.stdin.setEncoding("utf8")) {
+    const lines = `${rest}${chunk}`.split("\n");
+    rest = lines.pop() ?? "";
+    yield* lines;
   }
 }
