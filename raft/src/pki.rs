@@ -83,7 +83,7 @@ pub fn init_ca(dir: &Path, cluster: &str) -> Result<AuthorityFiles, PkiError> {
         }
     }
     fs::create_dir_all(dir).map_err(|error| file_error(dir, &error))?;
-    let key = KeyPair::generate().map_err(creation_error)?;
+    let key = new_key()?;
     let mut params = params(cluster, CA_VALIDITY);
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
@@ -105,7 +105,7 @@ pub fn issue(ca_dir: &Path, into: &Path, node: &str, hosts: &[String]) -> Result
         return Err(PkiError::Name(node.to_owned()));
     }
     let authority = Authority::open(&AuthorityFiles::within(ca_dir))?;
-    let key = KeyPair::generate().map_err(creation_error)?;
+    let key = new_key()?;
     let mut params = node_params(node);
     params.subject_alt_names.extend(CertificateParams::new(hosts).map_err(creation_error)?.subject_alt_names);
     let certificate = params.signed_by(&key, &authority.issuer).map_err(creation_error)?;
@@ -224,7 +224,7 @@ impl Authority {
 /// Creates a key and a signing request for it, both PEM.
 pub(crate) fn signing_request(node: &str) -> Result<(String, String), PkiError> {
     check_name(node)?;
-    let key = KeyPair::generate().map_err(creation_error)?;
+    let key = new_key()?;
     let mut params = CertificateParams::default();
     params.distinguished_name = named(node);
     let request = params.serialize_request(&key).map_err(creation_error)?.pem().map_err(creation_error)?;
@@ -274,6 +274,11 @@ fn check_name(name: &str) -> Result<(), PkiError> {
 
 fn since_epoch(at: SystemTime) -> u64 {
     at.duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
+}
+
+/// Names the algorithm, because the library's default changes between its versions.
+fn new_key() -> Result<KeyPair, PkiError> {
+    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).map_err(creation_error)
 }
 
 #[allow(clippy::needless_pass_by_value)] // for map_err

@@ -4,13 +4,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use rcgen::KeyPair;
 use rustls::RootCertStore;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::ParsedCertificate;
 
-use super::{Authority, AuthorityFiles, NODE_VALIDITY, PkiError, check_name, creation_error, file_error, node_params};
+use super::{
+    Authority, AuthorityFiles, NODE_VALIDITY, PkiError, check_name, creation_error, file_error, new_key, node_params,
+};
 use crate::network::tls::{fingerprint, provider};
 use crate::options::TlsFiles;
 
@@ -43,7 +44,7 @@ impl SelfIssued {
     fn issue(&self) -> Result<(), PkiError> {
         check_name(&self.node)?;
         let authority = Authority::open(&AuthorityFiles { ca: self.files.ca.clone(), key: self.ca_key.clone() })?;
-        let key = KeyPair::generate().map_err(creation_error)?;
+        let key = new_key()?;
         let certificate = node_params(&self.node).signed_by(&key, &authority.issuer).map_err(creation_error)?;
         verify(certificate.der(), authority.der).map_err(|error| PkiError::File {
             path: self.files.ca.clone(),
