@@ -172,7 +172,10 @@ class Login:
             blank = third[:72] + bytes(16) + third[88:]
             assert mac(self.key, b"".join(self.messages) + blank) == third[72:88], "wrong integrity code"
         if self.options["certificate"]:
-            digest = hashlib.sha256(ssl.PEM_cert_to_DER_cert(open(self.options["certificate"]).read())).digest()
+            certificate = ssl.PEM_cert_to_DER_cert(open(self.options["certificate"]).read())
+            # The binding uses the hash function of the certificate's signature.
+            ecdsa_with_sha384 = bytes.fromhex("06082a8648ce3d040303")
+            digest = (hashlib.sha384 if ecdsa_with_sha384 in certificate else hashlib.sha256)(certificate).digest()
             bound = b"tls-server-end-point:" + digest
             assert pairs[10] == hashlib.md5(bytes(16) + struct.pack("<I", len(bound)) + bound).digest(), "wrong channel"
         self.receive, self.send = Direction(self.key, "client-to-server"), Direction(self.key, "server-to-client")

@@ -234,10 +234,11 @@ async fn scripts_of_packs_short_and_long() {
 }
 
 /// Writes a self-signed certificate for 127.0.0.1 and its key to the files `certificate` and `key`.
-fn certify(directory: &Path) {
-    let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    std::fs::write(directory.join("certificate"), made.cert.pem()).unwrap();
-    std::fs::write(directory.join("key"), made.signing_key.serialize_pem()).unwrap();
+fn certify(directory: &Path, algorithm: &'static rcgen::SignatureAlgorithm) {
+    let key = rcgen::KeyPair::generate_for(algorithm).unwrap();
+    let certificate = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap().self_signed(&key).unwrap();
+    std::fs::write(directory.join("certificate"), certificate.pem()).unwrap();
+    std::fs::write(directory.join("key"), key.serialize_pem()).unwrap();
 }
 
 async fn with_tls(directory: &Path) -> Lab {
@@ -247,7 +248,7 @@ async fn with_tls(directory: &Path) -> Lab {
 #[tokio::test(flavor = "multi_thread")]
 async fn tls_with_a_login_that_is_bound_to_it() {
     let files = tempfile::tempdir().unwrap();
-    certify(files.path());
+    certify(files.path(), &rcgen::PKCS_ECDSA_P256_SHA256);
     let lab = with_tls(files.path()).await;
     let (status, result) = lab.cmd(json!({"scheme": "https", "cmd": "echo hi"})).await;
     assert_eq!(status, Status::Failed);
@@ -276,7 +277,7 @@ async fn in_an_environment_that_trusts_the_host() {
 #[test]
 fn trusted_certificates_are_taken() {
     let files = tempfile::tempdir().unwrap();
-    certify(files.path());
+    certify(files.path(), &rcgen::PKCS_ECDSA_P384_SHA384);
     for variable in ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"] {
         let environment =
             [(variable, files.path().join("certificate")), ("SQUALL_TEST_CERTIFICATES", files.path().to_owned())];
@@ -300,7 +301,7 @@ fn run_in(test: &str, environment: &[(&str, PathBuf)]) {
 #[test]
 fn kerberos() {
     let Some(kdc) = kdc::Kdc::start("Ana", "pässword", "HTTP/127.0.0.1") else { return };
-    certify(kdc.directory.path());
+    certify(kdc.directory.path(), &rcgen::PKCS_ECDSA_P256_SHA256);
     let environment = [
         ("KRB5_CONFIG", kdc.at("krb5.conf")),
         ("KRB5_KTNAME", kdc.at("keytab")),
