@@ -102,6 +102,13 @@ async fn host_certificates_need_their_authority_name_and_time() {
         sign(&at(signer), &at("host"), &arguments);
         let error = log_in(&client, host.clone()).await.unwrap_err();
         assert!(error.contains(reason), "{error}");
+        // The host's plain keys still count if they are known.
+        let line = |file| format!("[127.0.0.1]:{} {}", sshd.port, std::fs::read_to_string(file).unwrap());
+        let plain = [at("host.pub"), sshd.at("host.pub")].map(line).concat();
+        let known = std::fs::read_to_string(sshd.at("known_hosts")).unwrap();
+        std::fs::write(sshd.at("known_hosts"), format!("{known}{plain}")).unwrap();
+        log_in(&client, host.clone()).await.expect(reason);
+        std::fs::write(sshd.at("known_hosts"), known).unwrap();
     }
     std::fs::write(at("more"), format!("@cert-authority web {authority}")).unwrap();
     std::fs::write(sshd.at("ssh_config"), format!("HostKeyAlias web\nUserKnownHostsFile {}", at("more").display()))

@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::banner::Banners;
 use super::error::ConnectError;
 use super::handshake::{Adjustments, Handshaker, Link};
-use super::host_keys::HostKeyError;
+use super::host_keys::{CertificateError, HostKeyError};
 use super::jump_hosts::JumpHosts;
 use super::proxy_command::ProxyCommands;
 use super::route::{Route, Via};
@@ -60,7 +60,8 @@ impl Dialer {
 
     pub fn open_until<'a>(&'a self, route: &'a Route, deadline: Deadline) -> BoxFuture<'a, Result<Link, ConnectError>> {
         Box::pin(async move {
-            let mut adjustments = Adjustments { banners: Banners::Passed, tried_keys: Vec::new() };
+            let mut adjustments =
+                Adjustments { banners: Banners::Passed, tried_keys: Vec::new(), has_unsuitable_certificate: false };
             let mut redials = 0;
             loop {
                 let error = match self.open_once(route, &adjustments, deadline).await {
@@ -78,6 +79,11 @@ impl Dialer {
                     }
                     (_, ConnectError::HostKey(HostKeyError::OtherType(algorithm))) => {
                         adjustments.tried_keys.push(algorithm.clone());
+                    }
+                    (_, ConnectError::HostKey(HostKeyError::Certificate(CertificateError::Unsuitable)))
+                        if !adjustments.has_unsuitable_certificate =>
+                    {
+                        adjustments.has_unsuitable_certificate = true;
                     }
                     _ => return Err(error),
                 }

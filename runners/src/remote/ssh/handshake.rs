@@ -14,7 +14,7 @@ use tokio_util::sync::DropGuard;
 use super::authenticate::authenticate;
 use super::banner::{self, BannerFilter, Banners, InboundKey};
 use super::error::ConnectError;
-use super::host_keys::{HostKeys, HostVerifier};
+use super::host_keys::{CertificateError, HostKeyError, HostKeys, HostVerifier};
 use super::route::Route;
 use super::transport::Transport;
 use crate::remote::options::SshOptions;
@@ -74,6 +74,9 @@ pub struct Adjustments {
     pub banners: Banners,
     /// Types of the host's keys that aren't the trusted one.
     pub tried_keys: Vec<Algorithm>,
+    /// Set if the host's certificate is one for a user. The SSH library ends the handshake on these, so only a connection
+    /// that requests no certificate can check the plain key.
+    pub has_unsuitable_certificate: bool,
 }
 
 pub struct Handshaker {
@@ -102,6 +105,9 @@ impl Handshaker {
             config.preferred.cipher.to_mut().sort_by_key(|name| *name != cipher::AES_256_GCM);
         }
         verifier.prefer_known(&mut config.preferred).await?;
+        if adjustments.has_unsuitable_certificate {
+            config.preferred.host_key_certificates.to_mut().clear();
+        }
         let is_filtered = banners == Banners::Skipped;
         if is_filtered {
             banner::restrict(&mut config.preferred);
@@ -111,7 +117,7 @@ impl Handshaker {
         let is_openssh = Arc::<AtomicBool>::default();
         let client = Client { verifier, secret: is_filtered.then_some(secret_sender), is_openssh: is_openssh.clone() };
         let connected = client::connect_stream(Arc::new(config), stream, client).await;
-        let mut handle = connected.map_err(|error| self.explain(error, banners))?;
+        let mut handle = connected.map_err(|error| self.explain(error, adjustments))?;
         if let (Ok(secret), Some(session)) = (secret.try_recv(), handle.agent_session_binding()) {
             let _ = key_sender.send(InboundKey::derive(&secret, session.session_id()).ok_or(ConnectError::Banner)?);
         }
@@ -153,10 +159,18 @@ impl Handshaker {
         config
     }
 
-    fn explain(&self, error: ConnectError, banners: Banners) -> ConnectError {
-        let ConnectError::Ssh(error) = error else { return error };
+    fn explain(&self, error: ConnectError, adjustments: &Adjustments) -> ConnectError {
+        let unsuitable = HostKeyError::from(CertificateError::Unsuitable).into();
+        let error = match error {
+            ConnectError::HostKey(HostKeyError::Unknown { .. }) if adjustments.has_unsuitable_certificate => {
+                return unsuitable;
+            }
+            ConnectError::Ssh(error) => error,
+            error => return error,
+        };
         match error {
-            russh::Error::NoCommonAlgo { .. } if banners == Banners::Skipped => ConnectError::Banner,
+            russh::Error::UnknownKey => unsuitable,
+            russh::Error::NoCommonAlgo { .. } if adjustments.banners == Banners::Skipped => ConnectError::Banner,
             russh::Error::NoCommonAlgo { .. } if !self.legacy_algorithms => ConnectError::Algorithms(error),
             russh::Error::Disconnect | russh::Error::IO(_) => ConnectError::Dropped,
             error => error.into(),
