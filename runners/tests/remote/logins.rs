@@ -108,6 +108,9 @@ async fn host_certificates_need_their_authority_name_and_time() {
         let known = std::fs::read_to_string(sshd.at("known_hosts")).unwrap();
         std::fs::write(sshd.at("known_hosts"), format!("{known}{plain}")).unwrap();
         log_in(&client, host.clone()).await.expect(reason);
+        let revoked = format!("@revoked * {}", std::fs::read_to_string(at(&format!("{signer}.pub"))).unwrap());
+        std::fs::write(sshd.at("known_hosts"), format!("{known}{plain}{revoked}")).unwrap();
+        log_in(&client, host.clone()).await.expect_err(reason);
         std::fs::write(sshd.at("known_hosts"), known).unwrap();
     }
     std::fs::write(at("more"), format!("@cert-authority web {authority}")).unwrap();

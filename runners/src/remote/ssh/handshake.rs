@@ -106,7 +106,7 @@ impl Handshaker {
         }
         verifier.prefer_known(&mut config.preferred).await?;
         if adjustments.has_unsuitable_certificate {
-            config.preferred.host_key_certificates.to_mut().clear();
+            verifier.request_plain_key(&mut config.preferred).await?;
         }
         let is_filtered = banners == Banners::Skipped;
         if is_filtered {

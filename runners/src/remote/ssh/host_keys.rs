@@ -144,12 +144,7 @@ impl HostVerifier {
         if self.keys.policy == HostKeyPolicy::Off {
             return Ok(());
         }
-        let this = self.clone();
-        let read = tokio::task::spawn_blocking(move || {
-            let known = this.known(&mut this.keys.indexes.lock());
-            known.map(|known| known.into_iter().map(|(known, _)| known).collect::<Vec<_>>())
-        });
-        let known = read.await??;
+        let known = self.read_known().await?;
         let own: Vec<Algorithm> = match self.registered.as_ref().map(|registered| &registered.host.host_keys[..]) {
             None | Some([]) => {
                 known.iter().filter(|known| known.role == KeyRole::Host).map(|known| known.key.algorithm()).collect()
@@ -161,6 +156,25 @@ impl HostVerifier {
             preferred.host_key_certificates = preferred.key.clone();
         }
         Ok(())
+    }
+
+    /// Requests a plain key from a host whose certificate the SSH library has rejected. Fails if any key is revoked for
+    /// the host, because the library doesn't say who has signed that certificate.
+    pub async fn request_plain_key(&self, preferred: &mut Preferred) -> Result<(), HostKeyError> {
+        if self.read_known().await?.iter().any(|known| known.role == KeyRole::Revoked) {
+            return Err(CertificateError::Unsuitable.into());
+        }
+        preferred.host_key_certificates.to_mut().clear();
+        Ok(())
+    }
+
+    async fn read_known(&self) -> Result<Vec<KnownKey>, HostKeyError> {
+        let this = self.clone();
+        let read = tokio::task::spawn_blocking(move || {
+            let known = this.known(&mut this.keys.indexes.lock());
+            known.map(|known| known.into_iter().map(|(known, _)| known).collect::<Vec<_>>())
+        });
+        read.await?
     }
 
     pub async fn check(&self, presented: &PublicKeyOrCertificate) -> Result<(), HostKeyError> {
