@@ -80,11 +80,21 @@ async fn user_certificates_from_files_parameters_and_agents() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn host_certificates_need_their_authority_name_and_time() {
+    check_host_certificates("").await;
+}
+
+/// In this exchange, the certificate arrives in another message.
+#[tokio::test(flavor = "multi_thread")]
+async fn host_certificates_are_checked_with_a_negotiated_group() {
+    check_host_certificates("KexAlgorithms diffie-hellman-group-exchange-sha256").await;
+}
+
+async fn check_host_certificates(settings: &str) {
     let keys = tempfile::tempdir().unwrap();
     let at = |name: &str| keys.path().join(name);
-    ["ca", "other", "host"].iter().for_each(|name| keygen(&at(name), "ed25519", ""));
+    ["ca", "other", "unrelated", "host"].iter().for_each(|name| keygen(&at(name), "ed25519", ""));
     sign(&at("ca"), &at("host"), &["-h"]);
-    let certified = format!("HostKey {0}\nHostCertificate {0}-cert.pub", at("host").display());
+    let certified = format!("HostKey {0}\nHostCertificate {0}-cert.pub\n{settings}", at("host").display());
     let Some(sshd) = Sshd::with("127.0.0.1", &certified, None) else { return };
     let client = SshClient::new(SshOptions { host_keys: HostKeyPolicy::Strict, ..options(&sshd) });
     let (host, authority) = (json!({"hosts": here(&sshd)}), std::fs::read_to_string(at("ca.pub")).unwrap());
@@ -108,9 +118,13 @@ async fn host_certificates_need_their_authority_name_and_time() {
         let known = std::fs::read_to_string(sshd.at("known_hosts")).unwrap();
         std::fs::write(sshd.at("known_hosts"), format!("{known}{plain}")).unwrap();
         log_in(&client, host.clone()).await.expect(reason);
-        let revoked = format!("@revoked * {}", std::fs::read_to_string(at(&format!("{signer}.pub"))).unwrap());
-        std::fs::write(sshd.at("known_hosts"), format!("{known}{plain}{revoked}")).unwrap();
-        log_in(&client, host.clone()).await.expect_err(reason);
+        // Only a revocation of the certificate's signer or of its key refuses the host.
+        for (name, is_refused) in [("unrelated", false), (signer, true), ("host", true)] {
+            let revoked = format!("@revoked * {}", std::fs::read_to_string(at(&format!("{name}.pub"))).unwrap());
+            std::fs::write(sshd.at("known_hosts"), format!("{known}{plain}{revoked}")).unwrap();
+            let outcome = log_in(&client, host.clone()).await.map_err(|error| error.contains("is revoked"));
+            assert_eq!(outcome, if is_refused { Err(true) } else { Ok(()) }, "{reason}, with {name} revoked");
+        }
         std::fs::write(sshd.at("known_hosts"), known).unwrap();
     }
     std::fs::write(at("more"), format!("@cert-authority web {authority}")).unwrap();

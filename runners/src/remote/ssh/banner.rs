@@ -11,19 +11,16 @@ use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use russh::keys::ssh_encoding::{Encode as _, MpintRef};
 use russh::{Preferred, cipher, kex};
 use sha2::{Digest as _, Sha256};
-use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::io::{AsyncBufRead, AsyncWrite, AsyncWriteExt as _};
 use tokio::sync::oneshot;
 
+use super::opening::{LENGTH_BYTES, TYPE_OFFSET, read_packet};
+
 const IGNORE: u8 = 2;
-const NEW_KEYS: u8 = 21;
 const LOGIN_SUCCESS: u8 = 52;
 const BANNER: u8 = 53;
 
-const MAX_PACKET_BYTES: u32 = 256 * 1024;
-const LENGTH_BYTES: usize = 4;
 const TAG_BYTES: usize = 16;
-/// The message's type follows the lengths of the packet and of its padding.
-const TYPE_OFFSET: usize = LENGTH_BYTES + 1;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Banners {
@@ -83,25 +80,12 @@ impl InboundKey {
 }
 
 impl BannerFilter {
-    /// Relays what the host sends until the login has succeeded, after which it may send no banner.
+    /// Relays what the host sends after its opening, until the login has succeeded, after which it may send no banner.
     pub async fn relay_login(
         self,
         host: &mut (impl AsyncBufRead + Unpin),
         session: &mut (impl AsyncWrite + Unpin),
     ) -> io::Result<()> {
-        let mut line = Vec::new();
-        while !line.starts_with(b"SSH-") {
-            line.clear();
-            if (&mut *host).take(MAX_PACKET_BYTES.into()).read_until(b'\n', &mut line).await? == 0 {
-                return Ok(());
-            }
-            session.write_all(&line).await?;
-        }
-        let mut packet = Vec::new();
-        while packet.get(TYPE_OFFSET) != Some(&NEW_KEYS) {
-            packet = read_packet(host, 0).await?;
-            session.write_all(&packet).await?;
-        }
         let mut key = self.0.await.map_err(io::Error::other)?;
         loop {
             let mut packet = read_packet(host, TAG_BYTES).await?;
@@ -112,15 +96,4 @@ impl BannerFilter {
             }
         }
     }
-}
-
-async fn read_packet(host: &mut (impl AsyncBufRead + Unpin), tag_bytes: usize) -> io::Result<Vec<u8>> {
-    let length = host.read_u32().await?;
-    if length > MAX_PACKET_BYTES {
-        return Err(io::Error::other("the host sent an oversized packet"));
-    }
-    let mut packet = length.to_be_bytes().to_vec();
-    packet.resize(LENGTH_BYTES + length as usize + tag_bytes, 0);
-    host.read_exact(&mut packet[LENGTH_BYTES..]).await?;
-    Ok(packet)
 }

@@ -16,7 +16,7 @@ use super::banner::{self, BannerFilter, Banners, InboundKey};
 use super::error::ConnectError;
 use super::host_keys::{CertificateError, HostKeyError, HostKeys, HostVerifier};
 use super::route::Route;
-use super::transport::Transport;
+use super::transport::{Inspection, Transport};
 use crate::remote::options::SshOptions;
 
 /// Interval between keep-alive messages. A host that leaves three of them unanswered counts as lost.
@@ -106,18 +106,36 @@ impl Handshaker {
         }
         verifier.prefer_known(&mut config.preferred).await?;
         if adjustments.has_unsuitable_certificate {
-            verifier.request_plain_key(&mut config.preferred).await?;
+            config.preferred.host_key_certificates.to_mut().clear();
         }
         let is_filtered = banners == Banners::Skipped;
         if is_filtered {
             banner::restrict(&mut config.preferred);
         }
-        let ((secret_sender, mut secret), (key_sender, key)) = (oneshot::channel(), oneshot::channel());
-        let (stream, guard) = transport.relay(is_filtered.then_some(BannerFilter(key)), route.is_bulk);
+        let (secret_sender, mut secret) = oneshot::channel();
+        let (key_sender, key) = oneshot::channel();
+        let (certificate_sender, mut certificate) = oneshot::channel();
+        let requests_certificate = !config.preferred.host_key_certificates.is_empty();
+        let inspection = Inspection {
+            certificate: requests_certificate.then_some(certificate_sender),
+            banners: is_filtered.then_some(BannerFilter(key)),
+        };
+        let (stream, guard) = transport.relay(inspection, route.is_bulk);
         let is_openssh = Arc::<AtomicBool>::default();
-        let client = Client { verifier, secret: is_filtered.then_some(secret_sender), is_openssh: is_openssh.clone() };
-        let connected = client::connect_stream(Arc::new(config), stream, client).await;
-        let mut handle = connected.map_err(|error| self.explain(error, adjustments))?;
+        let client = Client {
+            verifier: verifier.clone(),
+            secret: is_filtered.then_some(secret_sender),
+            is_openssh: is_openssh.clone(),
+        };
+        let mut handle = match client::connect_stream(Arc::new(config), stream, client).await {
+            Ok(handle) => handle,
+            // The library has rejected a user's certificate.
+            Err(error @ ConnectError::Ssh(russh::Error::UnknownKey)) => {
+                verifier.check_revocations(certificate.try_recv().map_err(|_| error)?).await?;
+                return Err(HostKeyError::from(CertificateError::Unsuitable).into());
+            }
+            Err(error) => return Err(self.explain(error, adjustments)),
+        };
         if let (Ok(secret), Some(session)) = (secret.try_recv(), handle.agent_session_binding()) {
             let _ = key_sender.send(InboundKey::derive(&secret, session.session_id()).ok_or(ConnectError::Banner)?);
         }
@@ -160,16 +178,14 @@ impl Handshaker {
     }
 
     fn explain(&self, error: ConnectError, adjustments: &Adjustments) -> ConnectError {
-        let unsuitable = HostKeyError::from(CertificateError::Unsuitable).into();
         let error = match error {
             ConnectError::HostKey(HostKeyError::Unknown { .. }) if adjustments.has_unsuitable_certificate => {
-                return unsuitable;
+                return HostKeyError::from(CertificateError::Unsuitable).into();
             }
             ConnectError::Ssh(error) => error,
             error => return error,
         };
         match error {
-            russh::Error::UnknownKey => unsuitable,
             russh::Error::NoCommonAlgo { .. } if adjustments.banners == Banners::Skipped => ConnectError::Banner,
             russh::Error::NoCommonAlgo { .. } if !self.legacy_algorithms => ConnectError::Algorithms(error),
             russh::Error::Disconnect | russh::Error::IO(_) => ConnectError::Dropped,

@@ -132,6 +132,28 @@ fn has_type(types: &[Algorithm], algorithm: &Algorithm) -> bool {
         .any(|own| own == algorithm || matches!((own, algorithm), (Algorithm::Rsa { .. }, Algorithm::Rsa { .. })))
 }
 
+fn fingerprint(key: &KeyData) -> String {
+    key.fingerprint(HashAlg::Sha256).to_string()
+}
+
+/// Returns the first file that has the key in this role.
+fn file_with<'a>(known: &[(KnownKey, &'a Path)], role: KeyRole, key: &KeyData) -> Option<&'a Path> {
+    known.iter().find(|(known, _)| known.role == role && known.key.key_data() == key).map(|(_, file)| *file)
+}
+
+fn refuse_revoked(
+    known: &[(KnownKey, &Path)],
+    key: &KeyData,
+    certificate: Option<&Certificate>,
+) -> Result<(), HostKeyError> {
+    for key in std::iter::once(key).chain(certificate.map(Certificate::signature_key)) {
+        if let Some(file) = file_with(known, KeyRole::Revoked, key) {
+            return Err(HostKeyError::Revoked { fingerprint: fingerprint(key), file: file.into() });
+        }
+    }
+    Ok(())
+}
+
 impl HostVerifier {
     pub fn with_tried(self, tried: &[Algorithm]) -> Self {
         Self { tried: tried.to_vec(), ..self }
@@ -144,7 +166,12 @@ impl HostVerifier {
         if self.keys.policy == HostKeyPolicy::Off {
             return Ok(());
         }
-        let known = self.read_known().await?;
+        let this = self.clone();
+        let read = tokio::task::spawn_blocking(move || {
+            let known = this.known(&mut this.keys.indexes.lock());
+            known.map(|known| known.into_iter().map(|(known, _)| known).collect::<Vec<_>>())
+        });
+        let known = read.await??;
         let own: Vec<Algorithm> = match self.registered.as_ref().map(|registered| &registered.host.host_keys[..]) {
             None | Some([]) => {
                 known.iter().filter(|known| known.role == KeyRole::Host).map(|known| known.key.algorithm()).collect()
@@ -158,23 +185,14 @@ impl HostVerifier {
         Ok(())
     }
 
-    /// Requests a plain key from a host whose certificate the SSH library has rejected. Fails if any key is revoked for
-    /// the host, because the library doesn't say who has signed that certificate.
-    pub async fn request_plain_key(&self, preferred: &mut Preferred) -> Result<(), HostKeyError> {
-        if self.read_known().await?.iter().any(|known| known.role == KeyRole::Revoked) {
-            return Err(CertificateError::Unsuitable.into());
-        }
-        preferred.host_key_certificates.to_mut().clear();
-        Ok(())
-    }
-
-    async fn read_known(&self) -> Result<Vec<KnownKey>, HostKeyError> {
+    /// Fails if the certificate's key or its signer is revoked.
+    pub async fn check_revocations(&self, certificate: Certificate) -> Result<(), HostKeyError> {
         let this = self.clone();
-        let read = tokio::task::spawn_blocking(move || {
-            let known = this.known(&mut this.keys.indexes.lock());
-            known.map(|known| known.into_iter().map(|(known, _)| known).collect::<Vec<_>>())
+        let checked = tokio::task::spawn_blocking(move || {
+            let known = this.known(&mut this.keys.indexes.lock())?;
+            refuse_revoked(&known, certificate.public_key(), Some(&certificate))
         });
-        read.await?
+        checked.await?
     }
 
     pub async fn check(&self, presented: &PublicKeyOrCertificate) -> Result<(), HostKeyError> {
@@ -188,10 +206,7 @@ impl HostVerifier {
         let this = self.clone();
         let algorithm = key.algorithm();
         let is_certificate = certificate.is_some();
-        let shown = HostKey {
-            fingerprint: key.fingerprint(HashAlg::Sha256).to_string(),
-            algorithm: Some(algorithm.to_string()),
-        };
+        let shown = HostKey { fingerprint: fingerprint(&key), algorithm: Some(algorithm.to_string()) };
         let in_files = tokio::task::spawn_blocking(move || this.check_now(&key, certificate.as_ref())).await?;
         match (&self.registered, &in_files) {
             (None, _)
@@ -211,19 +226,12 @@ impl HostVerifier {
     fn check_now(&self, key: &KeyData, certificate: Option<&Certificate>) -> Result<Accepted, HostKeyError> {
         let mut indexes = self.keys.indexes.lock();
         let known = self.known(&mut indexes)?;
-        let find =
-            |role, key: &KeyData| known.iter().find(|(known, _)| known.role == role && known.key.key_data() == key);
-        let fingerprint = |key: &KeyData| key.fingerprint(HashAlg::Sha256).to_string();
-        for key in std::iter::once(key).chain(certificate.map(Certificate::signature_key)) {
-            if let Some((_, file)) = find(KeyRole::Revoked, key) {
-                return Err(HostKeyError::Revoked { fingerprint: fingerprint(key), file: file.into() });
-            }
-        }
+        refuse_revoked(&known, key, certificate)?;
         let certified = certificate.map(|certificate| self.check_certificate(certificate, &known));
         if matches!(certified, Some(Ok(()))) {
             return Ok(Accepted::ByAuthority);
         }
-        if find(KeyRole::Host, key).is_some() {
+        if file_with(&known, KeyRole::Host, key).is_some() {
             return Ok(Accepted::AsKey);
         }
         if let Some((_, file)) = known.iter().find(|(known, _)| known.role == KeyRole::Host) {

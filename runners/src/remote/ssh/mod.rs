@@ -20,6 +20,7 @@ mod host_keys;
 mod jump_hosts;
 mod kept;
 mod known_hosts;
+mod opening;
 mod patterns;
 mod penalties;
 mod plan;

@@ -4,11 +4,14 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use russh::keys::Certificate;
 use tokio::io::{AsyncRead, AsyncWrite, BufReader, DuplexStream, copy_buf, split};
 use tokio::net::{TcpSocket, TcpStream, lookup_host};
+use tokio::sync::oneshot;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::banner::BannerFilter;
+use super::opening;
 use super::route::TcpOptions;
 
 /// Several times the window of a channel. A session whose output waits for the store stops reading, and without room
@@ -22,6 +25,13 @@ const CLOSE_GRACE_PERIOD: Duration = Duration::from_secs(1);
 trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
+
+/// What the relay does with the host's first packets, besides passing them on.
+pub struct Inspection {
+    /// Receives the certificate that the host presents.
+    pub certificate: Option<oneshot::Sender<Certificate>>,
+    pub banners: Option<BannerFilter>,
+}
 
 pub struct Transport {
     stream: Box<dyn Stream>,
@@ -47,7 +57,7 @@ impl Transport {
     }
 
     /// Returns the session's end of the stream. Bytes are relayed until either side closes, or the guard is dropped.
-    pub fn relay(self, filter: Option<BannerFilter>, is_bulk: bool) -> (DuplexStream, DropGuard) {
+    pub fn relay(self, inspection: Inspection, is_bulk: bool) -> (DuplexStream, DropGuard) {
         let chunk_bytes = if is_bulk { BULK_CHUNK_BYTES } else { CHUNK_BYTES };
         let (session, ours) = tokio::io::duplex(MAX_BUFFERED_BYTES);
         let closed = CancellationToken::new();
@@ -59,7 +69,10 @@ impl Transport {
             let mut from_host = BufReader::with_capacity(chunk_bytes, from_host);
             let mut from_session = BufReader::with_capacity(chunk_bytes, from_session);
             let inbound = async {
-                if let Some(filter) = filter {
+                if inspection.certificate.is_some() || inspection.banners.is_some() {
+                    opening::relay(&mut from_host, &mut to_session, inspection.certificate).await?;
+                }
+                if let Some(filter) = inspection.banners {
                     filter.relay_login(&mut from_host, &mut to_session).await?;
                 }
                 copy_buf(&mut from_host, &mut to_session).await
