@@ -3,7 +3,9 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use api::executions::{ExecutionListQuery, GetExecutionOutput, ListExecutions, OutputQuery};
+use api::executions::{
+    ChildrenQuery, ExecutionListQuery, GetExecutionOutput, ListExecutionChildren, ListExecutions, OutputQuery,
+};
 use api::stream::{StreamEvents, StreamExecutionOutput};
 use api_client::{Event, Events, IntoRequest};
 use serde_json::{Value, json};
@@ -83,6 +85,7 @@ pub async fn follow(context: &Context, id: &str) -> Result<()> {
     let mut follower = Follower::new(id, kind, context.matches.has("include-metadata"));
     let mut has_all_output = false;
     let mut broken_since: Option<Instant> = None;
+    let mut may_lack_tasks = is_workflow;
     loop {
         if execution::is_completed(execution::status(&current)) && !has_all_output {
             let limit = if is_workflow { LAST_EVENTS_TIMEOUT } else { DRAIN_TIMEOUT };
@@ -99,7 +102,11 @@ pub async fn follow(context: &Context, id: &str) -> Result<()> {
         }
         if stream.is_some() {
             broken_since = None;
+            if std::mem::take(&mut may_lack_tasks) {
+                print_now(&follower.include(&tasks_so_far(context, &current).await));
+            }
         } else if !has_all_output {
+            may_lack_tasks = is_workflow;
             let since = *broken_since.get_or_insert_with(Instant::now);
             match open(context, id, is_workflow).await {
                 Err(error) if since.elapsed() > SERVER_RETRY_TIMEOUT => return Err(polling_error(id, &error)),
@@ -130,6 +137,24 @@ async fn open(context: &Context, id: &str, common: bool) -> Result<Events> {
     match common {
         true => context.client.events(StreamEvents.query(&until_completed(id, OUTPUT))).await,
         false => context.client.events(StreamExecutionOutput { id: id.to_owned() }).await,
+    }
+}
+
+/// Returns all executions below a workflow. A stream doesn't report those that have started before it was opened.
+async fn tasks_so_far(context: &Context, workflow: &Value) -> Vec<Value> {
+    if workflow["children"].as_array().is_none_or(Vec::is_empty) {
+        return Vec::new();
+    }
+    let query = ChildrenQuery::default();
+    let request = ListExecutionChildren { id: value::text(workflow, "id").to_owned() }.query(&query);
+    match context.client.send(request.into_any()).await {
+        Ok(response) => response.documents(),
+        Err(error) => {
+            print_line_to_stderr(&format!(
+                "warning: the output of tasks that are already running may be missing: {error}"
+            ));
+            Vec::new()
+        }
     }
 }
 
@@ -208,6 +233,12 @@ impl Follower {
         };
         print_now(&text);
         is_completed
+    }
+
+    /// Follows these tasks from now on. Returns the text to print for those that are running.
+    fn include(&mut self, tasks: &[Value]) -> String {
+        self.tree.extend(tasks.iter().map(|task| value::text(task, "id").to_owned()));
+        tasks.iter().filter(|task| execution::status(task) == "running").map(|task| self.announce(task)).collect()
     }
 
     fn announce(&mut self, body: &Value) -> String {

@@ -69,6 +69,31 @@ fn the_last_events_of_a_workflow_are_awaited() {
     assert!(printed.contains(&end), "{printed}");
 }
 
+/// No event says that these tasks belong to the workflow.
+#[test]
+fn tasks_that_are_already_running_are_followed() {
+    let home = tempfile::tempdir().unwrap();
+    let workflow = |status: &str| json!({"id": ID, "status": status, "action": {"runner_type": "orquesta"}, "children": ["a", "b"]});
+    let task = |id: &str, parent: &str, status: &str| json!({"id": id, "parent": parent, "status": status, "context": {"orquesta": {"task_name": id}}});
+    let tasks = json!([task("a", ID, "succeeded"), task("b", ID, "running"), task("c", "b", "running")]);
+    let update = |body: &Value| format!("event: st2.execution__update\ndata: {body}\n\n");
+    let output = |execution: &str| {
+        let body = json!({"id": execution, "execution_id": execution, "output_type": "stdout", "data": format!("from {execution}\n")});
+        format!("event: st2.execution.output__create\ndata: {body}\n\n")
+    };
+    let events =
+        [output("c"), output("other"), update(&task("d", "b", "running")), output("d"), update(&workflow("succeeded"))];
+    let server = Server::start(move |request, _| match request.line.split('/').next_back() {
+        Some("stream") => Reply::Events(events.concat()),
+        Some("children") => Reply::json(&tasks),
+        _ => Reply::json(&workflow("running")),
+    });
+    let printed = text(&st2(home.path(), &server.base).args(["execution", "tail", ID]).output().unwrap());
+    let lines = Vec::from_iter(printed.lines().filter(|line| line.starts_with("Child") || line.starts_with("from")));
+    let started = |id: &str| format!("Child execution (task={id}) {id} has started.");
+    assert_eq!(lines, [&started("b"), &started("c"), "from c", &started("d"), "from d"], "{printed}");
+}
+
 /// The event of the completion is lost, while events of other executions continue.
 #[test]
 fn an_install_ends_though_nobody_tells_of_it() {
