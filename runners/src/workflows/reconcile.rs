@@ -49,7 +49,12 @@ pub(super) fn is_for(order: &ChildExecutionRequest, execution: &Execution) -> bo
         }
         None => execution.context.chain_task_name() == Some(order.task.as_str()),
     };
-    is_same_task && execution.action == order.action
+    // The action of a script or nested list is named after its workflow, and the order has only a placeholder.
+    let is_same_action = match order.step.as_ref().is_some_and(|step| step.action.is_some()) {
+        true => execution.registered_action() != execution.action,
+        false => execution.action == order.action,
+    };
+    is_same_task && is_same_action
 }
 
 /// Returns `true` for the execution of a workflow that neither a runner nor recovery is about to begin.

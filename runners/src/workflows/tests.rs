@@ -21,6 +21,7 @@ use test_support::resources::{self, runner_type};
 use tokio::runtime::Handle;
 use workflow::engine::{Begin, ChainLink, ChildExecutionRequest, HostError, LaunchOutcome, StatusReport, WorkflowHost};
 use workflow::orquesta::Document;
+use workflow::steps::{StepAction, StepRequest};
 use workflow_state::{NewWorkflow, Reader, SqliteState, WorkflowChanges, WorkflowRowUpdate, WorkflowState};
 
 use super::Workflows;
@@ -183,6 +184,32 @@ async fn a_launched_execution_stays_launched_when_its_action_is_gone() {
     bench.services.catalog.forget::<Action>();
     assert!(matches!(host.launch(id("w"), &late).await, Ok(LaunchOutcome::Unknown(_))));
     assert_eq!(host.launch(id("w"), &early).await, Ok(LaunchOutcome::Requested));
+}
+
+/// A workflow whose state was restored launches its steps again. Their executions don't have the action that the order names.
+#[tokio::test]
+async fn a_step_that_is_launched_again_has_not_diverged() {
+    let bench = Bench::new().await;
+    let host = bench.host();
+    let parent = bench.running(None).await;
+    let definition = json!({"tasks": {"inner": {"action": "p.plain"}}}).to_string();
+    let step =
+        StepRequest { action: Some(StepAction::Nested { definition }), timeout: None, file: None, groups: [].into() };
+    let step = ChildExecutionRequest { step: Some(Box::new(step)), ..order(parent.id, "step", "p.plain") };
+    let plain = order(parent.id, "plain", "p.plain");
+    for order in [&step, &plain] {
+        assert_eq!(host.launch(id("w"), order).await, Ok(LaunchOutcome::Requested));
+    }
+    assert_eq!(host.has_diverged(&[&step]).await, Ok(false));
+    assert_eq!(host.has_diverged(&[&step, &plain]).await, Ok(false));
+    for other in [
+        ChildExecutionRequest { task: "other".to_owned(), ..step.clone() },
+        ChildExecutionRequest { item: Some(1), ..step.clone() },
+        ChildExecutionRequest { id: plain.id, ..step.clone() },
+        ChildExecutionRequest { id: step.id, ..plain },
+    ] {
+        assert_eq!(host.has_diverged(&[&other]).await, Ok(true), "{other:?}");
+    }
 }
 
 /// The cancellation reads the workflow's children just before this one is stored. It is a workflow, or may have to wait
