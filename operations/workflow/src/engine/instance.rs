@@ -59,6 +59,8 @@ pub trait WorkflowInstance: Debug + Send + Sync {
 
     /// Fails the workflow for `reason` instead of applying a message whose effects can't be stored. The result contains
     /// only the reason, because earlier results may be what is too large.
+    ///
+    /// A request to pause, resume or cancel still applies to the remaining executions and the cleanup, because it isn't sent again.
     fn fail(&mut self, source: Id, body: &MessageBody, reason: &str, now: Timestamp);
 
     /// Adds the rows that have changed in the step that leads to revision `rev`. Returns the body of the head.

@@ -200,6 +200,17 @@ impl Instance {
         self.take_status(source, Status::Failed, Some(reason.into()), env);
     }
 
+    /// Applies a request from the workflow's execution, which then waits for a report.
+    fn take_control_request(&mut self, operation: ControlOperation, is_explicit: bool) {
+        if operation == ControlOperation::Pause && !is_explicit && self.status().is_held() {
+            return;
+        }
+        if operation != ControlOperation::Cancel && !self.is_finished() {
+            self.effects.repeat_report();
+        }
+        self.handle_control_request(operation);
+    }
+
     /// Pauses, resumes or cancels the workflow, and forwards the request to its executions.
     pub(super) fn handle_control_request(&mut self, operation: ControlOperation) {
         self.effects.note("wish", json!({ "wish": operation }));
@@ -381,14 +392,7 @@ impl WorkflowInstance for Instance {
             }
             MessageBody::Status { status, result, .. } => self.take_status(source, status, result, env),
             MessageBody::Refused { reason, known } => self.take_refusal(source, reason, known, env),
-            MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false, .. }
-                if self.status().is_held() => {}
-            MessageBody::Control { operation, .. } => {
-                if operation != ControlOperation::Cancel && !self.is_finished() {
-                    self.effects.repeat_report();
-                }
-                self.handle_control_request(operation);
-            }
+            MessageBody::Control { operation, is_explicit, .. } => self.take_control_request(operation, is_explicit),
             MessageBody::CanceledByPolicy { .. } | MessageBody::UnconfirmedHosts { .. } | MessageBody::CleanupWaits => {
             }
             MessageBody::Held => {
@@ -416,8 +420,11 @@ impl WorkflowInstance for Instance {
             MessageBody::Rerun { execution, .. } => return self.effects.reject_rerun(*execution, result, now),
             MessageBody::Status { status, .. } => status.is_completed(),
             MessageBody::Refused { .. } => true,
-            MessageBody::Control { .. }
-            | MessageBody::Timer { .. }
+            MessageBody::Control { operation, is_explicit, .. } => {
+                self.take_control_request(*operation, *is_explicit);
+                false
+            }
+            MessageBody::Timer { .. }
             | MessageBody::UntrustedResult
             | MessageBody::ResultMarks { .. }
             | MessageBody::UnconfirmedHosts { .. }

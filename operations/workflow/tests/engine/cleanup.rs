@@ -3,7 +3,7 @@
 use serde_json::json;
 use workflow::engine::ControlOperation::{Cancel, Pause, Resume};
 use workflow::engine::message;
-use workflow::orquesta::Status::{Canceled, Canceling, Failed, Paused, Succeeded};
+use workflow::orquesta::Status::{Canceled, Canceling, Failed, Paused, Running, Succeeded};
 use workflow::orquesta::{Document, inspect};
 
 use super::run::Run;
@@ -109,6 +109,44 @@ async fn step_that_exceeds_a_limit_runs_the_cleanup() {
     assert!(run.order("undo").input.value()["text"].as_str().unwrap().contains("can't continue"));
     run.set("undo verify report", Succeeded).await;
     assert_eq!(run.status(), Failed);
+}
+
+#[tokio::test]
+async fn resumed_workflow_that_cannot_continue_runs_the_cleanup() {
+    let mut run = Run::start(FLOW).await;
+    run.control(Pause).await;
+    run.set("lock", Succeeded).await;
+    run.diverge_at("patch");
+    run.control(Resume).await;
+    assert!(run.order("undo").input.value()["text"].as_str().unwrap().contains("can't continue"));
+    run.set("undo verify report", Succeeded).await;
+    assert_eq!(run.status(), Failed);
+}
+
+#[tokio::test]
+async fn resumed_workflow_that_cannot_continue_leaves_no_task_paused() {
+    let flow = "tasks: {nested: {action: x.y}, first: {action: x.y, next: [{do: second}]}, second: {action: x.y}}";
+    let mut run = Run::start(flow).await;
+    run.control(Pause).await;
+    run.set("nested", Paused).await;
+    run.set("first", Succeeded).await;
+    run.diverge_at("second");
+    run.control(Resume).await;
+    assert_eq!(run.controlled(Resume), "nested");
+    assert_eq!(run.status(), Running);
+    run.set("nested", Succeeded).await;
+    assert_eq!(run.status(), Failed);
+}
+
+#[tokio::test]
+async fn canceled_workflow_that_cannot_continue_rolls_nothing_back() {
+    let mut run = Run::start(FLOW).await;
+    run.control(Pause).await;
+    run.set("lock", Succeeded).await;
+    run.diverge_at("report");
+    run.control(Cancel).await;
+    assert_eq!(run.active(), "");
+    assert_eq!(run.status(), Canceled);
 }
 
 #[tokio::test]

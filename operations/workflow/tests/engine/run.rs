@@ -79,11 +79,21 @@ impl Run {
 
     /// Returns the labels of those among them that the workflow has canceled.
     pub fn canceled(&self) -> String {
+        self.controlled(ControlOperation::Cancel)
+    }
+
+    /// Returns the labels of the active executions to which the workflow has forwarded an operation.
+    pub fn controlled(&self, operation: ControlOperation) -> String {
         let mut requests = self.world.control_requests.lock().clone();
-        requests.retain(|request| request.operation == ControlOperation::Cancel);
-        let is_canceled =
+        requests.retain(|request| request.operation == operation);
+        let is_named =
             |order: &&ChildExecutionRequest| requests.iter().any(|request| request.executions.contains(&order.id));
-        self.orders().iter().filter(is_canceled).map(label).collect::<Vec<_>>().join(" ")
+        self.orders().iter().filter(is_named).map(label).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Fails each step that would launch this task.
+    pub fn diverge_at(&self, task: &str) {
+        self.world.diverged_tasks.lock().push(task.to_owned());
     }
 
     /// Reports a status of executions, whose labels are separated by spaces.

@@ -31,6 +31,8 @@ pub struct World {
     pub without_results: bool,
     /// Gives up all work that is tried again, as if it had crashed nodes.
     pub gives_up: bool,
+    /// Tasks whose ids belong to the executions of other tasks, as if the state had been restored.
+    pub diverged_tasks: Mutex<Vec<String>>,
 }
 
 impl World {
@@ -60,6 +62,10 @@ impl WorkflowHost for World {
         // The call may fail although it took effect.
         self.call()?;
         Ok(LaunchOutcome::Requested)
+    }
+
+    async fn has_diverged(&self, orders: &[&ChildExecutionRequest]) -> Result<bool, HostError> {
+        Ok(orders.iter().any(|order| self.diverged_tasks.lock().contains(&order.task)))
     }
 
     async fn report(&self, _: Id, report: &StatusReport) -> Result<(), HostError> {

@@ -3,6 +3,7 @@
 mod conductor;
 mod conversion;
 mod equivalence;
+mod failures;
 mod generator;
 mod inline;
 pub mod runs;

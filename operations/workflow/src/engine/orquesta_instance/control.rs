@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::OrquestaInstance;
 use crate::engine::message::Rerun;
-use crate::engine::{ControlOperation, WorkflowInstance};
+use crate::engine::{ControlOperation, MessageBody, WorkflowInstance};
 use crate::orquesta::{ConductError, Env, ErrorEntry, Status};
 
 impl OrquestaInstance {
@@ -46,7 +46,24 @@ impl OrquestaInstance {
         self.effects.cancel_for_timeout(overdue.map(|(id, _)| *id).collect());
     }
 
-    pub(super) fn handle_control_request(&mut self, mut operation: ControlOperation, is_forced: bool, env: Env<'_>) {
+    /// Applies a request to pause, resume or cancel. It starts no task, and evaluates no expression.
+    pub(super) fn take_control_request(&mut self, body: &MessageBody, env: Env<'_>) {
+        let MessageBody::Control { operation, is_explicit, is_forced, is_timeout, is_by_policy } = *body else {
+            return;
+        };
+        if operation == ControlOperation::Pause && !is_explicit && self.status().is_held() {
+            return;
+        }
+        if is_timeout {
+            self.conductor.record_timeout_cancellation();
+        }
+        if is_by_policy {
+            self.conductor.record_halt_by_policy();
+        }
+        self.handle_control_request(operation, is_forced, env);
+    }
+
+    fn handle_control_request(&mut self, mut operation: ControlOperation, is_forced: bool, env: Env<'_>) {
         self.effects.note("wish", json!({ "wish": operation }));
         if operation == ControlOperation::Cancel && self.conductor.is_cleanup_pending() {
             let was_paused = std::mem::take(&mut self.is_pause_requested);

@@ -8,6 +8,7 @@ mod scheduling;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use expr::EmptyKeySource;
 use model::execution::UntrustedData;
 use model::origin::Origin;
 use model::resource::Object;
@@ -173,17 +174,7 @@ impl WorkflowInstance for OrquestaInstance {
                 self.take_status(source, Status::Canceled, None, env);
             }
             MessageBody::Refused { reason, .. } => self.take_refusal(source, &reason, env.now),
-            MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false, .. }
-                if self.status().is_held() => {}
-            MessageBody::Control { operation, is_forced, is_timeout, is_by_policy, .. } => {
-                if is_timeout {
-                    self.conductor.record_timeout_cancellation();
-                }
-                if is_by_policy {
-                    self.conductor.record_halt_by_policy();
-                }
-                self.handle_control_request(operation, is_forced, env);
-            }
+            MessageBody::Control { .. } => self.take_control_request(&body, env),
             MessageBody::Held => {
                 if self.is_pause_requested && self.running.get(&source).is_some_and(|running| running.waits.is_none()) {
                     self.take_status(source, Status::Paused, None, env);
@@ -230,8 +221,11 @@ impl WorkflowInstance for OrquestaInstance {
             }
             MessageBody::Status { status, .. } => Some(*status),
             MessageBody::Refused { .. } => Some(Status::Failed),
-            MessageBody::Control { .. }
-            | MessageBody::Timer { .. }
+            MessageBody::Control { .. } => {
+                self.take_control_request(body, Env { keys: &EmptyKeySource, now });
+                None
+            }
+            MessageBody::Timer { .. }
             | MessageBody::UntrustedResult
             | MessageBody::ResultMarks { .. }
             | MessageBody::UnconfirmedHosts { .. }
@@ -251,6 +245,9 @@ impl WorkflowInstance for OrquestaInstance {
             self.conductor.fail_execution(&task, route, item, now);
         }
         if !self.running.is_empty() {
+            if matches!(body, MessageBody::Control { .. }) {
+                self.report_remaining(now);
+            }
             return self.cancel_pending_inquiries();
         }
         // The cleanup gets a step of its own. If that fails too, each further attempt is a section closer to the end.

@@ -30,7 +30,7 @@ impl OrquestaInstance {
     }
 
     /// Reports whether the executions that remain of a completed workflow are paused, so that they can be resumed.
-    fn report_remaining(&mut self, now: Timestamp) {
+    pub(super) fn report_remaining(&mut self, now: Timestamp) {
         let all_are = |status| self.running.values().all(|running| running.waits == Some(status));
         let status = if self.is_canceled() {
             Status::Canceling
