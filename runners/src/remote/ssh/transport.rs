@@ -26,7 +26,7 @@ trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 
-/// What the relay does with the host's first packets, besides passing them on.
+/// Readers of the first packets from the host, which the relay also passes on.
 pub struct Inspection {
     /// Receives the certificate that the host presents.
     pub certificate: Option<oneshot::Sender<Certificate>>,
