@@ -5,6 +5,7 @@
 //!   of the commit that wrote it. A transaction that leaves it unchanged increments its field `locks`.
 //! * A batch of one write is one operation; a longer or fenced one is a transaction, and under load batches share one
 //!   (`commit`). All writes are journaled and confirmed by a majority; reads return only what a majority has.
+//!   A conflict is reported only once a majority has its cause (`commit::rejection`).
 //!   Under load, reads by id share a request (`reads`).
 //! * After a change of primary, a lost connection or a write conflict, operations are retried until the deadline. The
 //!   marker shows whether an earlier attempt took effect; where it can't, the result is `Unavailable`.

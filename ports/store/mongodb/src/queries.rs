@@ -341,8 +341,8 @@ pub(crate) async fn histogram(
     Ok(found.iter().filter_map(step_count).collect())
 }
 
-/// Returns the document that holds a unique key, if it still exists.
-pub(crate) async fn find_key_owner(inner: &Inner, collection: &Collection, filter: Fields) -> Result<Option<Id>> {
+/// Returns the id of a document that matches a filter.
+pub(crate) async fn find_id(inner: &Inner, collection: &Collection, filter: Fields) -> Result<Option<Id>> {
     let stored = inner.collection(collection)?;
     let found = retry_read!(inner, stored.find_one(filter.clone()).projection(doc! {"_id": 1}).await?)?;
     Ok(found.as_ref().and_then(stored_id))

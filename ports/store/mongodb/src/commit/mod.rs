@@ -4,6 +4,7 @@ mod commands;
 mod group_commit;
 mod merged;
 mod patience;
+mod rejection;
 mod single;
 mod stale_transactions;
 mod transaction;
@@ -12,7 +13,6 @@ mod unchanged;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use mongodb::bson::Document as Fields;
 use parking_lot::Mutex;
 use store::batch::Write;
 use store::limits::check_batch;
@@ -21,9 +21,6 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 use tokio_util::task::TaskTracker;
 
-use crate::documents::{column, value};
-use crate::queries::find_key_owner;
-use crate::schema::{ID_INDEX, index_name};
 use crate::store::Inner;
 use group_commit::{BatchQueue, Outcome, commit_alone};
 use stale_transactions::with_stale_transactions_aborted;
@@ -118,35 +115,4 @@ const fn success(write: &Write) -> WriteOutcome {
         Write::Update { rev, .. } => WriteOutcome::Updated { rev: *rev + 1 },
         Write::Delete { .. } => WriteOutcome::Deleted,
     }
-}
-
-/// Returns the error for a write that the unique index of this name rejected.
-async fn duplicate(inner: &Inner, write: &Write, index: &str) -> StoreError {
-    let collection = write.collection();
-    let duplicate = |fields: &str, existing| StoreError::Duplicate {
-        collection: collection.name,
-        fields: fields.to_owned(),
-        existing,
-    };
-    if index == ID_INDEX || index.is_empty() {
-        return duplicate("id", Some(write.id()));
-    }
-    let declared = collection.indexes.iter().find(|declared| index_name(declared) == index);
-    let (Some(declared), Write::Insert { keys, .. } | Write::Update { keys, .. }) = (declared, write) else {
-        return duplicate(index, None);
-    };
-    let keys = keys.iter().filter(|(field, _)| declared.fields.contains(field));
-    let filter: Fields = keys.map(|(field, key)| (column(field), value(key))).collect();
-    match find_key_owner(inner, collection, filter).await {
-        Ok(existing) => duplicate(&declared.fields.join(","), existing),
-        Err(error) => error,
-    }
-}
-
-/// Returns the error for a write whose document has another revision, or doesn't exist.
-fn stale(write: &Write) -> StoreError {
-    let (Write::Update { rev, .. } | Write::Delete { rev: Some(rev), .. }) = write else {
-        return StoreError::Unavailable("a write without a revision matched nothing".to_owned());
-    };
-    StoreError::Stale { collection: write.collection().name, id: write.id(), expected: *rev }
 }

@@ -9,7 +9,8 @@ use store::batch::Write;
 use store::{Result, StoreError, WriteOutcome};
 use tokio::time::timeout_at;
 
-use super::{duplicate, stale, success};
+use super::rejection::{confirm_duplicate, stale};
+use super::success;
 use crate::documents::{CommitMarker, Operation, object_id, revision};
 use crate::error::{OperationError, classify};
 use crate::schema::ID_INDEX;
@@ -90,7 +91,7 @@ async fn resolve_outcome(
         (Write::Insert { .. }, AttemptOutcome::Duplicate(index)) if outcome_unknown => match find_written().await? {
             Some(fields) if is_ours(&fields) => Ok(Some(WriteOutcome::Inserted)),
             None if index == ID_INDEX => Ok(None),
-            _ => resolve_duplicate(inner, write, &index).await.map(Some),
+            _ => resolve_duplicate(inner, write, &index).await,
         },
         (Write::Insert { .. }, AttemptOutcome::Done(WriteOutcome::AlreadyExists)) if outcome_unknown => {
             let found = find_written().await?;
@@ -112,7 +113,7 @@ async fn resolve_outcome(
         (_, AttemptOutcome::NoMatch) if matches_now(inner, stored, write).await? => Ok(None),
         (Write::Delete { rev: None, .. }, AttemptOutcome::NoMatch) => Ok(Some(WriteOutcome::NotFound)),
         (_, AttemptOutcome::NoMatch) => Err(stale(write)),
-        (_, AttemptOutcome::Duplicate(index)) => resolve_duplicate(inner, write, &index).await.map(Some),
+        (_, AttemptOutcome::Duplicate(index)) => resolve_duplicate(inner, write, &index).await,
     }
 }
 
@@ -131,10 +132,11 @@ async fn matches_now(inner: &Inner, stored: &Collection<Fields>, write: &Write) 
     retry_read!(inner, find().await?.is_some())
 }
 
-async fn resolve_duplicate(inner: &Inner, write: &Write, index: &str) -> Result<WriteOutcome> {
+async fn resolve_duplicate(inner: &Inner, write: &Write, index: &str) -> Result<Option<WriteOutcome>> {
+    let Some(error) = confirm_duplicate(inner, write, index, &[]).await? else { return Ok(None) };
     match write {
         // Another upsert of the same id was first, and its document exists.
-        Write::Insert { or_ignore: true, .. } if index == ID_INDEX => Ok(WriteOutcome::AlreadyExists),
-        _ => Err(duplicate(inner, write, index).await),
+        Write::Insert { or_ignore: true, .. } if index == ID_INDEX => Ok(Some(WriteOutcome::AlreadyExists)),
+        _ => Err(error),
     }
 }

@@ -16,8 +16,9 @@ use store::{Batch, Result, StoreError, WriteOutcome};
 use tokio::time::{Instant, timeout_at};
 
 use super::commands::{self, Statement, first_error};
+use super::rejection::{UNCONFIRMED, confirm_duplicate, confirm_stale};
 use super::stale_transactions::abort_former_holder;
-use super::{duplicate, stale, unchanged};
+use super::unchanged;
 use crate::documents::CommitMarker;
 use crate::error::{DUPLICATE_KEY, OperationError, WRITE_CONFLICT, classify, code, index_in, unavailable};
 use crate::options::majority;
@@ -49,6 +50,8 @@ enum TransactionError {
         at: usize,
         index: String,
     },
+    /// The statement at this place matched no document.
+    Stale(usize),
     Fence,
     /// Another client created a document that the transaction had found absent.
     Created,
@@ -98,7 +101,14 @@ pub(super) async fn commit_all(inner: &Inner, batches: &[&Batch]) -> Result<Vec<
                 Write::Insert { or_ignore: true, .. } if index == ID_INDEX => {
                     attempts.wait_before_retry(CREATED.to_owned()).await?;
                 }
-                write => return Err(duplicate(inner, write, &index).await),
+                write => match confirm_duplicate(inner, write, &index, &statements[..at]).await? {
+                    Some(error) => return Err(error),
+                    None => attempts.wait_before_retry(UNCONFIRMED.to_owned()).await?,
+                },
+            },
+            TransactionError::Stale(at) => match confirm_stale(inner, statements[at].write, &statements[..at]).await? {
+                Some(error) => return Err(error),
+                None => attempts.wait_before_retry(UNCONFIRMED.to_owned()).await?,
             },
             TransactionError::Created => attempts.wait_before_retry(CREATED.to_owned()).await?,
             TransactionError::Driver(error) => match classify(&error) {
@@ -246,7 +256,7 @@ async fn apply(
         }
         match (commands::outcomes(alike, &reply), alike) {
             (Some(outcomes), _) => applied.extend(outcomes),
-            (None, [statement]) => return Err(stale(statement.write).into()),
+            (None, [_]) => return Err(TransactionError::Stale(applied.len())),
             (None, _) => return Err(TransactionError::Group),
         }
     }
