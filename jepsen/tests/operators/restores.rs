@@ -157,6 +157,43 @@ async fn workflows_fail_with_the_reason_after_mongodb_is_restored() -> Result<()
     Ok(())
 }
 
+/// A backup reads the state of workflows first. Setting PostgreSQL back gives it the state of an earlier moment.
+#[tokio::test(flavor = "multi_thread")]
+async fn nested_workflow_that_began_during_a_backup_causes_no_rollback() -> Result<()> {
+    let Some(mut lab) = single_node().await? else { return Ok(()) };
+    let (api, gates) = (lab.admin(0).await, Gates::new(&lab)?);
+    add_workflow(&api, "nested", "orquesta", &sequence(&[("core.ask", json!({"route": "ops"}))])).await?;
+    let mut definition = sequence(&[("core.local", gates.step("first")), ("default.nested", json!({}))]);
+    definition["tasks"]["undo"] = json!({"action": "core.local", "input": gates.step("undo")});
+    definition["on_failure"] = json!(["undo"]);
+    gates.open("undo")?;
+    let rollout = start(&api, "rollout", "orquesta", &definition).await?;
+    gates.started("first").await;
+    copy_postgres(&mut lab, "data", "backup")?;
+    gates.open("first")?;
+    let first_of = async |path: &str| api.get(path).await.ok()?.as_array()?.first().cloned();
+    let inquiry =
+        eventually("the nested workflow asks", TEST_TIMEOUT, || first_of("/v1/executions?status=pending")).await;
+    lab.stop(0, TEST_TIMEOUT).await?;
+    copy_postgres(&mut lab, "backup", "data")?;
+
+    let archive = lab.dir.join("archive").display().to_string();
+    lab.operate(0, &["backup", &archive])?;
+    let printed = lab.operate(0, &["restore", &archive])?;
+    assert!(printed.contains(&format!("{rollout}  default.rollout: t1")), "{printed}");
+    lab.restart(0).await?;
+    assert_fails_with(&api, inquiry["parent"].as_str().unwrap(), "state is missing").await;
+    let path = format!("/v1/executions/{rollout}");
+    let is_paused = || async { (api.get(&path).await.ok()?["status"] == "paused").then_some(()) };
+    eventually("the rollout is paused", TEST_TIMEOUT, is_paused).await;
+    assert_eq!(gates.starts("undo"), 0);
+
+    api.call(Method::PUT, &path, Some(&json!({"status": "resuming"}))).await?;
+    assert_ends_as(&api, &rollout, "failed").await;
+    assert_eq!(["first", "undo"].map(|name| gates.starts(name)), [1, 1]);
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn lost_postgresql_is_replaced_without_setting_mongodb_back() -> Result<()> {
     let Some(mut lab) = single_node().await? else { return Ok(()) };

@@ -9,7 +9,7 @@ use model::{
 };
 use store::{Batch, Condition, Document, Query, Store, StoreError, Write};
 
-use crate::Progress;
+use crate::{Progress, nested};
 
 const PAGE_DOCUMENTS: u64 = 500;
 const PAGE_BYTES: usize = 4 << 20;
@@ -68,6 +68,9 @@ pub async fn replace(from: &dyn Store, to: &dyn Store, step: &'static str, progr
     for table in &tables {
         let copied = replace_collection(table, from, to, progress).await;
         unreadable += copied.with_context(|| format!("can't copy {}", table.collection.name))?;
+        if table.collection == Execution::COLLECTION {
+            unreadable += add_missed_workflows(table, from, to).await.context("can't copy nested workflows")?;
+        }
     }
     progress.step("Copying large results", None)?;
     Ok(unreadable + replace_blobs(from, to, progress).await.context("can't copy large results and packs")?)
@@ -100,17 +103,32 @@ async fn copy_collection(table: &Table, from: &dyn Store, to: &dyn Store, progre
         let Some(last) = page.last() else { return Ok(unreadable) };
         after = Some(last.id);
         progress.advance(page.len() as u64)?;
-        let mut batch = Batch::new();
-        for document in page {
-            match (table.keys)(&document) {
-                Ok(keys) => batch.writes.extend(writes(collection, document, keys)),
-                Err(_) => unreadable += 1,
-            }
-        }
-        if !batch.is_empty() {
-            to.commit(batch).await?;
+        unreadable += add(table, page, to).await?;
+    }
+}
+
+async fn add_missed_workflows(executions: &Table, from: &dyn Store, to: &dyn Store) -> Result<u64> {
+    let mut unreadable = 0;
+    for id in nested::find_missed(from, to).await? {
+        unreadable += add(executions, from.get(executions.collection, id).await?, to).await?;
+    }
+    Ok(unreadable)
+}
+
+/// Stores documents in one batch. Returns the number of those that were left out because they can't be read.
+async fn add(table: &Table, documents: impl IntoIterator<Item = Document>, to: &dyn Store) -> Result<u64> {
+    let mut batch = Batch::new();
+    let mut unreadable = 0;
+    for document in documents {
+        match (table.keys)(&document) {
+            Ok(keys) => batch.writes.extend(writes(table.collection, document, keys)),
+            Err(_) => unreadable += 1,
         }
     }
+    if !batch.is_empty() {
+        to.commit(batch).await?;
+    }
+    Ok(unreadable)
 }
 
 /// Returns the writes that store a document. One that is nested more deeply than new ones may be is stored as an update.
@@ -167,6 +185,7 @@ mod tests {
     use tokio_util::sync::CancellationToken;
 
     use super::*;
+    use crate::interrupted::tests::{put as put_execution, put_completed_task, put_nested};
 
     fn id(seconds: i64) -> Id {
         Id::fresh(Timestamp::from_micros(seconds * 1_000_000))
@@ -194,6 +213,22 @@ mod tests {
         assert_eq!(to.get(model::ResourceSnapshot::COLLECTION, deep).await.unwrap().unwrap().body, body);
         assert_eq!(to.count_all::<KeyValue>(&Query::all()).await.unwrap(), 0);
         assert_eq!(to.blob_ids(None, 10).await.unwrap(), [deep]);
+    }
+
+    #[tokio::test]
+    async fn nested_workflow_is_added_to_a_copy_that_has_only_its_tasks() {
+        let (from, to) = (SqliteStore::temporary().await.unwrap(), SqliteStore::temporary().await.unwrap());
+        let rollout = put_execution(&from, "rollout", model::Status::Running, json!({})).await;
+        put_execution(&to, "rollout", model::Status::Running, json!({})).await;
+        let missed = put_nested(&from, "missed", rollout).await;
+        let later = put_nested(&from, "later", rollout).await;
+        put_completed_task(&from, "install", missed).await;
+        put_completed_task(&to, "install", missed).await;
+        put_completed_task(&from, "check", later).await;
+
+        let executions = tables().into_iter().find(|table| table.collection == Execution::COLLECTION).unwrap();
+        assert_eq!(add_missed_workflows(&executions, &from, &to).await.unwrap(), 0);
+        assert_eq!(to.ids(Execution::COLLECTION, &Query::eq("parent", rollout)).await.unwrap(), [missed]);
     }
 
     #[tokio::test]

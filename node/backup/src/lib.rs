@@ -13,6 +13,7 @@ mod documents;
 mod interrupted;
 mod keys;
 mod layout;
+mod nested;
 mod permits;
 mod progress;
 mod restore;

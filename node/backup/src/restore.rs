@@ -209,6 +209,7 @@ impl Staged {
     /// Prepares the unpacked store for continuing now.
     async fn plan_resumption(&self, installation: &Installation) -> Result<Resumption> {
         let (store, now) = (servers::open_store(self.scratch.path()).await?, SystemClock.now());
+        let workflows = servers::open_workflows(self.scratch.path()).await?;
         let plan = async {
             let mut plan =
                 Resumption { unfinished: resumption::count_unfinished(&store).await?, ..Resumption::default() };
@@ -216,7 +217,7 @@ impl Staged {
                 plan.skipped = resumption::skip_ticks(&store, now).await?;
             }
             permits::rebuild(&store, now).await?;
-            plan.paused = interrupted::prepare(&store, now).await?;
+            plan.paused = interrupted::prepare(&store, &workflows, now).await?;
             if let Some(node) = &self.options.hold {
                 // A single node may get its name from an environment that this command doesn't have.
                 plan.held_nodes = cordons::known_nodes(installation.store.as_deref().unwrap_or(&store)).await?;
@@ -234,6 +235,7 @@ impl Staged {
         };
         let plan = plan.await;
         store.close().await;
+        workflows.close().await;
         plan
     }
 
