@@ -163,9 +163,12 @@ async fn nested_workflow_that_began_during_a_backup_causes_no_rollback() -> Resu
     let Some(mut lab) = single_node().await? else { return Ok(()) };
     let (api, gates) = (lab.admin(0).await, Gates::new(&lab)?);
     add_workflow(&api, "nested", "orquesta", &sequence(&[("core.ask", json!({"route": "ops"}))])).await?;
-    let mut definition = sequence(&[("core.local", gates.step("first")), ("default.nested", json!({}))]);
-    definition["tasks"]["undo"] = json!({"action": "core.local", "input": gates.step("undo")});
-    definition["on_failure"] = json!(["undo"]);
+    let tasks = json!({
+        "first": {"action": "core.local", "input": gates.step("first"), "next": [{"do": "patch"}]},
+        "patch": {"action": "default.nested"},
+        "undo": {"action": "core.local", "input": gates.step("undo")},
+    });
+    let definition = json!({"version": 1.0, "tasks": tasks, "on_failure": ["undo"]});
     gates.open("undo")?;
     let rollout = start(&api, "rollout", "orquesta", &definition).await?;
     gates.started("first").await;
@@ -180,7 +183,7 @@ async fn nested_workflow_that_began_during_a_backup_causes_no_rollback() -> Resu
     let archive = lab.dir.join("archive").display().to_string();
     lab.operate(0, &["backup", &archive])?;
     let printed = lab.operate(0, &["restore", &archive])?;
-    assert!(printed.contains(&format!("{rollout}  default.rollout: t1")), "{printed}");
+    assert!(printed.contains(&format!("{rollout}  default.rollout: patch")), "{printed}");
     lab.restart(0).await?;
     assert_fails_with(&api, inquiry["parent"].as_str().unwrap(), "state is missing").await;
     let path = format!("/v1/executions/{rollout}");
