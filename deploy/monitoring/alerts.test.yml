@@ -340,6 +340,21 @@ tests:
             exp_annotations:
               summary: "Executions have lost their runner"
               runbook: docs/operations/alerts.md#squallexecutionsabandoned
+  - name: after an outage, the nodes wait 15 minutes for their store
+    interval: 1m
+    input_series:
+      - series: squall_executions_abandoned{instance="n1"}
+        values: 7x9 stale NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN 8x19
+    alert_rule_test:
+      - {alertname: SquallExecutionsAbandoned, eval_time: 25m}
+      - {alertname: SquallExecutionsAbandoned, eval_time: 38m}
+      - alertname: SquallExecutionsAbandoned
+        eval_time: 27m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Executions have lost their runner"
+              runbook: docs/operations/alerts.md#squallexecutionsabandoned
   - name: a node starts without its store
     interval: 1m
     input_series:

@@ -165,10 +165,11 @@ groups:
           runbook: docs/operations/alerts.md#squallcertificateexpires
       - alert: SquallExecutionsAbandoned
         # The first line withstands the deletion of old executions, the second an outage of all nodes that is longer than
-        # the range. The third adds executions that recovery has ended with another status.
+        # the range. `>= 0` drops the NaN of nodes that wait for their store. The third line adds executions that recovery
+        # has ended with another status.
         expr: |
           max by (job) (squall_executions_abandoned - min_over_time(squall_executions_abandoned[10m])) > 0
-          or max by (job) (squall_executions_abandoned) - max by (job) (last_over_time(squall_executions_abandoned[1d] offset 10m)) > 0
+          or max by (job) (squall_executions_abandoned) - last_over_time(max by (job) (squall_executions_abandoned >= 0)[1d:1m] offset 10m) > 0
           or sum by (job) (increase(squall_executions_recovered_total[10m])) > 0
         labels:
           severity: warning
