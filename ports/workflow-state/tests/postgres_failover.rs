@@ -10,7 +10,7 @@ use workflow_state::postgres::{Durability, PostgresOptions, PostgresState};
 use workflow_state::{NewWorkflow, Reader as _, StateError, WorkflowState};
 
 use crate::contract::{Factory as _, HOLD, begin, changes, drain_of, id, message, using_all};
-use crate::postgres_faults::{Load, TEST_TIMEOUT, private, stop_or_go};
+use crate::postgres_faults::{Load, TEST_TIMEOUT, private};
 
 const STANDBY_NAMES: &str = "synchronous_standby_names";
 
@@ -71,11 +71,11 @@ async fn synchronous_failover_from_a_silent_primary_loses_nothing() {
     let state = open(&schema, Duration::from_secs(2)).await;
     let load = Load::start(&state);
     load.goes_on().await;
-    stop_or_go(&old, "STOP");
+    old.process.pause().unwrap();
     new.promote().unwrap();
     load.goes_on().await;
     let patient = open(&schema, HOLD).await;
-    stop_or_go(&old, "CONT");
+    old.process.resume().unwrap();
     load.goes_on().await;
     load.finish(&*patient).await;
 

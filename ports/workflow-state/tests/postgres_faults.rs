@@ -164,15 +164,6 @@ pub fn private() -> Option<Postgres> {
     servers::shared::address(servers::shared::POSTGRES).map(|_| Postgres::private().unwrap())
 }
 
-/// Suspends all processes of a server, like a machine that hangs, or resumes them.
-pub fn stop_or_go(server: &Postgres, signal: &str) {
-    let pid = server.process.pid().unwrap().to_string();
-    let signal = format!("-{signal}");
-    let children = std::process::Command::new("pkill").args([&signal, "-P", &pid]).status().unwrap();
-    let itself = std::process::Command::new("kill").args([&signal, &pid]).status().unwrap();
-    assert!(children.success() && itself.success());
-}
-
 /// Load that delivers and applies messages as fast as possible until it is stopped.
 pub struct Load {
     stop: Arc<AtomicBool>,
@@ -279,7 +270,7 @@ async fn restarts_delay_and_lose_nothing() {
             "fast" => server.stop_fast().unwrap(),
             "kill" => server.process.kill().unwrap(),
             "sessions" => drop(schema.kill(1.0).await),
-            _ => stop_or_go(&server, "STOP"),
+            _ => server.process.pause().unwrap(),
         }
         if kind == "sessions" {
             load.goes_on().await;
@@ -291,7 +282,7 @@ async fn restarts_delay_and_lose_nothing() {
             eventually_within("a check fails", TEST_TIMEOUT, || async { patient.health_check().await.err() }).await;
         assert!(down.is_retryable() && began.elapsed() < Duration::from_secs(15), "{kind}: {down:?}");
         if kind == "pause" {
-            stop_or_go(&server, "CONT");
+            server.process.resume().unwrap();
         } else {
             // Calls fail after their timeout, with an error that gives the reason.
             let error = state.deliver(id(1), &message(77_777_777)).await.unwrap_err();

@@ -22,6 +22,7 @@ pub mod pgbouncer;
 mod ports;
 mod postgres;
 mod process;
+mod process_table;
 mod rabbit;
 mod redis;
 mod relay;

@@ -10,8 +10,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+use nix::errno::Errno;
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
+
+use crate::process_table::{detached_children, stands_still, start_time};
 
 const STEP: Duration = Duration::from_millis(20);
 const STOP: Duration = Duration::from_secs(20);
@@ -118,6 +121,18 @@ impl Process {
         killpg(Pid::from_raw(pid as i32), signal).with_context(|| format!("{signal} to {}", self.name))
     }
 
+    /// Signals the children that have left the process group, as all of PostgreSQL's do. Returns their ids.
+    fn signal_detached_children(&self, signal: Signal) -> Result<Vec<i32>> {
+        let children = self.pid().map(detached_children).unwrap_or_default();
+        for child in &children {
+            match killpg(Pid::from_raw(*child), signal) {
+                Ok(()) | Err(Errno::ESRCH) => {}
+                Err(error) => return Err(error).with_context(|| format!("{signal} to a child of {}", self.name)),
+            }
+        }
+        Ok(children)
+    }
+
     /// Sends SIGTERM and waits for the end; sends SIGKILL after 20 s.
     pub fn stop(&mut self) -> Result<()> {
         self.end(Signal::SIGTERM)
@@ -143,28 +158,35 @@ impl Process {
         Ok(())
     }
 
-    /// Sends SIGKILL to the whole process group.
+    /// Sends SIGKILL to the process group and to the detached children, and waits for their end.
     pub fn kill(&mut self) -> Result<()> {
         if self.child.is_none() {
             return Ok(());
         }
+        // A stopped process keeps its children, and starts no others.
+        self.signal(Signal::SIGSTOP)?;
+        let children = self.signal_detached_children(Signal::SIGKILL);
         self.signal(Signal::SIGKILL)?;
         if let Some(mut child) = self.child.take() {
             child.wait()?;
         }
-        Ok(())
+        let children = children?;
+        wait_for(self.name, STOP, || Ok(children.iter().all(|child| start_time(*child).is_none())))
     }
 
-    /// Sends SIGSTOP and returns once all threads have stopped. The signal takes a moment to reach them, in which they
-    /// could still answer.
+    /// Sends SIGSTOP to the process group and to the detached children, and returns once all threads have stopped. The
+    /// signal takes a moment to reach them, in which they could still answer.
     pub fn pause(&self) -> Result<()> {
         self.signal(Signal::SIGSTOP)?;
-        let group = self.pid().unwrap_or_default();
-        wait_for(self.name, STOP, || Ok(stands_still(group)))
+        let group = self.pid().unwrap_or_default() as i32;
+        wait_for(self.name, STOP, || Ok(stands_still(&[group])))?;
+        let children = self.signal_detached_children(Signal::SIGSTOP)?;
+        wait_for(self.name, STOP, || Ok(stands_still(&children)))
     }
 
-    /// Continues a paused process (SIGCONT).
+    /// Continues a paused process and its children (SIGCONT).
     pub fn resume(&self) -> Result<()> {
+        self.signal_detached_children(Signal::SIGCONT)?;
         self.signal(Signal::SIGCONT)
     }
 
@@ -214,7 +236,9 @@ fn end(folder: &Path, file: &Path) -> Result<()> {
         return Ok(());
     }
     // Paused processes don't react to other signals.
-    let _ = killpg(Pid::from_raw(pid), Signal::SIGCONT);
+    for group in detached_children(pid as u32).into_iter().chain([pid]) {
+        let _ = killpg(Pid::from_raw(group), Signal::SIGCONT);
+    }
     let _ = killpg(Pid::from_raw(pid), Signal::SIGTERM);
     if wait_for("end", Duration::from_secs(10), || Ok(!runs(pid))).is_err() {
         let _ = killpg(Pid::from_raw(pid), Signal::SIGKILL);
@@ -224,38 +248,10 @@ fn end(folder: &Path, file: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Returns the start time of a process in clock ticks since boot; `None` if it has ended.
-fn start_time(pid: i32) -> Option<String> {
-    const START_TIME_FIELD: usize = 19;
-    let fields = stat(Path::new(&format!("/proc/{pid}")))?;
-    let has_ended = fields.first().is_some_and(|state| "ZX".contains(state.as_str()));
-    fields.into_iter().nth(START_TIME_FIELD).filter(|_| !has_ended)
-}
-
 /// Returns `None` if the file doesn't exist any more.
 fn unless_gone<T>(outcome: io::Result<T>) -> io::Result<Option<T>> {
     match outcome {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         outcome => outcome.map(Some),
     }
-}
-
-/// Returns `true` if no thread of the process group is running or runnable.
-fn stands_still(group: u32) -> bool {
-    let Ok(processes) = fs::read_dir("/proc") else { return true };
-    let of_group = processes.flatten().map(|entry| entry.path()).filter(|path| {
-        // The fields after the name are state, parent and process group.
-        stat(path).is_some_and(|fields| fields.get(2).is_some_and(|field| *field == group.to_string()))
-    });
-    of_group.flat_map(|process| fs::read_dir(process.join("task")).into_iter().flatten().flatten()).all(|thread| {
-        // A thread that has ended isn't running either.
-        stat(&thread.path()).is_none_or(|fields| fields.first().is_some_and(|state| "TtZX".contains(state.as_str())))
-    })
-}
-
-/// Returns the fields of `/proc/…/stat` after the name.
-fn stat(path: &Path) -> Option<Vec<String>> {
-    let text = fs::read_to_string(path.join("stat")).ok()?;
-    let (_, rest) = text.rsplit_once(')')?;
-    Some(rest.split_whitespace().map(str::to_owned).collect())
 }

@@ -69,6 +69,31 @@ fn a_killed_server_comes_back_under_its_address() {
     zookeeper.start().unwrap();
 }
 
+/// Returns the state of each of these processes that hasn't ended, as `ps` abbreviates it.
+fn states(processes: &str) -> String {
+    let listed = Command::new("ps").args(["-o", "state=", "-p", processes]).output().unwrap();
+    String::from_utf8(listed.stdout).unwrap().replace(['\n', 'Z'], "")
+}
+
+/// Each child of PostgreSQL has a session of its own, and serves its connection without the parent.
+#[test]
+fn faults_reach_all_processes_of_postgresql() {
+    if !can_start(shared::POSTGRES) {
+        return;
+    }
+    let mut postgres = Postgres::private().unwrap();
+    let children = "SELECT string_agg(pid::text, ',') FROM pg_stat_activity WHERE backend_type LIKE '%writer'";
+    let children = postgres.query(children).unwrap().trim().to_owned();
+    postgres.process.pause().unwrap();
+    assert!(states(&children).starts_with('T') && states(&children).chars().all(|state| state == 'T'));
+    postgres.start().unwrap();
+    assert!(!states(&children).contains('T'));
+    postgres.process.pause().unwrap();
+    postgres.process.kill().unwrap();
+    assert_eq!(states(&children), "");
+    postgres.start().unwrap();
+}
+
 #[test]
 fn a_killed_broker_starts_again() {
     if !can_start(shared::RABBITMQ) {
