@@ -102,9 +102,6 @@ pub async fn follow(context: &Context, id: &str) -> Result<()> {
         }
         if stream.is_some() {
             broken_since = None;
-            if std::mem::take(&mut may_lack_tasks) {
-                print_now(&follower.include(&tasks_so_far(context, &current).await));
-            }
         } else if !has_all_output {
             may_lack_tasks = is_workflow;
             let since = *broken_since.get_or_insert_with(Instant::now);
@@ -115,6 +112,9 @@ pub async fn follow(context: &Context, id: &str) -> Result<()> {
             if is_workflow && stream.is_some() {
                 print_line_to_stderr("warning: the event stream was interrupted; some output may be missing");
             }
+        }
+        if stream.is_some() && std::mem::take(&mut may_lack_tasks) {
+            print_now(&follower.include(&tasks_so_far(context, &current).await));
         }
         let next_poll = Instant::now() + POLL_INTERVAL;
         while let Ok(event) = tokio::time::timeout_at(next_poll, next_event(&mut stream)).await {

@@ -94,6 +94,45 @@ fn tasks_that_are_already_running_are_followed() {
     assert_eq!(lines, [&started("b"), &started("c"), "from c", &started("d"), "from d"], "{printed}");
 }
 
+fn workflow_with_a_task(status: &str) -> Value {
+    json!({"id": ID, "status": status, "action": {"runner_type": "orquesta"}, "children": ["a"]})
+}
+
+fn completion_of_the_workflow() -> String {
+    format!("event: st2.execution__update\ndata: {}\n\n", workflow_with_a_task("succeeded"))
+}
+
+#[test]
+fn tail_warns_and_continues_if_it_cannot_read_the_tasks() {
+    let home = tempfile::tempdir().unwrap();
+    let server = Server::start(|request, _| match request.line.split('/').next_back() {
+        Some("stream") => Reply::Events(completion_of_the_workflow()),
+        Some("children") => Reply::Answer(403, "", json!({"faultstring": "Forbidden"}).to_string()),
+        _ => Reply::json(&workflow_with_a_task("running")),
+    });
+    let output = st2(home.path(), &server.base).args(["execution", "tail", ID]).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("already running may be missing"), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("has completed (status=succeeded)"), "{output:?}");
+}
+
+#[test]
+fn task_that_starts_while_the_stream_is_broken_is_followed() {
+    let home = tempfile::tempdir().unwrap();
+    let task = json!({"id": "a", "parent": ID, "status": "running", "context": {"orquesta": {"task_name": "a"}}});
+    let chunk = json!({"id": "1", "execution_id": "a", "output_type": "stdout", "data": "from a\n"});
+    let events = format!("event: st2.execution.output__create\ndata: {chunk}\n\n{}", completion_of_the_workflow());
+    let server = Server::start(move |request, earlier| match (request.line.split('/').next_back(), earlier) {
+        (Some("stream"), 0) => Reply::Events(String::new()),
+        (Some("stream"), _) => Reply::Events(events.clone()),
+        (Some("children"), 0) => Reply::json(&json!([])),
+        (Some("children"), _) => Reply::json(&json!([task])),
+        _ => Reply::json(&workflow_with_a_task("running")),
+    });
+    let printed = text(&st2(home.path(), &server.base).args(["execution", "tail", ID]).output().unwrap());
+    assert!(printed.contains("from a"), "{printed}");
+}
+
 /// The event of the completion is lost, while events of other executions continue.
 #[test]
 fn an_install_ends_though_nobody_tells_of_it() {
