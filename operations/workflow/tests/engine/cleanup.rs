@@ -150,6 +150,31 @@ async fn canceled_workflow_that_cannot_continue_rolls_nothing_back() {
 }
 
 #[tokio::test]
+async fn pause_whose_step_fails_holds_the_cleanup() {
+    let mut run = Run::start(FLOW).await;
+    run.send_and_give_up(|request, at| message::control(request, Pause, at)).await;
+    assert_eq!(run.controlled(Pause), "lock");
+    run.set("lock", Succeeded).await;
+    assert_eq!(run.active(), "");
+    assert_eq!(run.status(), Paused);
+    run.control(Resume).await;
+    run.set("undo verify report", Succeeded).await;
+    assert_eq!(run.status(), Failed);
+    assert!(run.result().to_string().contains("it crashes nodes"));
+}
+
+#[tokio::test]
+async fn forced_cancellation_whose_step_fails_runs_no_cleanup() {
+    let mut run = Run::start(FLOW).await;
+    run.send_and_give_up(message::forced_cancel).await;
+    assert_eq!(run.canceled(), "lock");
+    run.set("lock", Canceled).await;
+    assert_eq!(run.active(), "");
+    assert_eq!(run.status(), Failed);
+    assert!(run.result().to_string().contains("it crashes nodes"));
+}
+
+#[tokio::test]
 async fn cancellation_runs_only_finally_until_it_is_forced() {
     let mut run = Run::start(FLOW).await;
     run.control(Pause).await;

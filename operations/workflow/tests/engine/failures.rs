@@ -156,7 +156,7 @@ async fn a_workflow_whose_state_nobody_can_read_fails_after_a_while() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn step_that_crashes_nodes_fails_the_workflow() {
-    let (_database, state, world, engine) = setup(World { gives_up: true, ..World::default() }, 8).await;
+    let (_database, state, world, engine) = setup(World { gives_up: true.into(), ..World::default() }, 8).await;
     engine.begin(begin("tasks:\n  a: {action: x.y, next: [{do: b}]}\n  b: {action: x.y}\n", json!({}))).await.unwrap();
     state.deliver(id(1), &told(&world, "a", None, Status::Succeeded)).await.unwrap();
     assert!(engine.process_one().await.unwrap());

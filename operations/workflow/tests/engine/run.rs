@@ -118,10 +118,24 @@ impl Run {
     }
 
     pub async fn send(&mut self, message: impl FnOnce(Id, Timestamp) -> Message) {
-        self.requests += 1;
-        let message = message(Id::of_content(&self.requests.to_be_bytes()), self.clock.now());
+        let message = message(self.next_request(), self.clock.now());
         self.engine().deliver(id(1), &message).await.unwrap();
         self.pass(0).await;
+    }
+
+    /// Sends a message whose step is given up, so that the engine fails the workflow.
+    pub async fn send_and_give_up(&mut self, message: impl FnOnce(Id, Timestamp) -> Message) {
+        let message = message(self.next_request(), self.clock.now());
+        self.state.deliver(id(1), &message).await.unwrap();
+        *self.world.gives_up.lock() = true;
+        assert!(self.engine().process_one().await.unwrap());
+        *self.world.gives_up.lock() = false;
+        self.pass(0).await;
+    }
+
+    fn next_request(&mut self) -> Id {
+        self.requests += 1;
+        Id::of_content(&self.requests.to_be_bytes())
     }
 
     pub async fn control(&mut self, operation: ControlOperation) {

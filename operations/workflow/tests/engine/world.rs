@@ -30,7 +30,7 @@ pub struct World {
     /// Makes results that aren't part of messages unavailable.
     pub without_results: bool,
     /// Gives up all work that is tried again, as if it had crashed nodes.
-    pub gives_up: bool,
+    pub gives_up: Mutex<bool>,
     /// Tasks whose ids belong to the executions of other tasks, as if the state had been restored.
     pub diverged_tasks: Mutex<Vec<String>>,
 }
@@ -98,7 +98,7 @@ impl WorkflowHost for World {
     }
 
     async fn guard(&self, _: Id, _: Timestamp, future: BoxFuture<'_, ()>) -> Result<GuardOutcome<()>, HostError> {
-        if self.gives_up {
+        if *self.gives_up.lock() {
             return Ok(GuardOutcome::GivenUp("it crashes nodes".to_owned()));
         }
         future.await;
