@@ -68,6 +68,7 @@ impl Format {
 /// * when [`commit`](Store::commit) returns `Ok`, the whole batch survives any crash, and readers see it at once; one
 ///   that [can be lost](Batch::can_be_lost) survives a crash of the process;
 /// * when it returns an error other than `Unavailable`, nothing of the batch took effect;
+/// * after `Stale` or `Duplicate`, readers see the change with which the batch conflicts;
 /// * after `Unavailable`, the batch took effect as a whole or not at all;
 /// * batches are linearizable, and a query never sees a part of a batch.
 ///
