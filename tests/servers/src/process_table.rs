@@ -1,4 +1,4 @@
-//! What `/proc` says about processes.
+//! The state of processes, as `/proc` reports it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
