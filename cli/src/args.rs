@@ -255,6 +255,10 @@ fn error_text(command: &mut Command, words: Vec<String>, error: &clap::Error) ->
             let others = args(ContextKind::PriorArg);
             format!("argument {}: not allowed with argument {arg}", others.split(", ").next().unwrap_or_default())
         }
+        ErrorKind::InvalidValue if !args(ContextKind::InvalidValue).is_empty() => {
+            let choices = args(ContextKind::ValidValue).replace(", ", "', '");
+            format!("argument {arg}: invalid choice: '{}' (choose from '{choices}')", args(ContextKind::InvalidValue))
+        }
         ErrorKind::InvalidValue => {
             let takes_many = |arg: &&Arg| arg.get_num_args().is_some_and(|count| count.max_values() > 1);
             let many = command.get_arguments().filter(takes_many).any(|many| names(many).join("/") == arg);

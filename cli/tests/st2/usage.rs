@@ -21,6 +21,11 @@ fn mistakes_are_found_before_anything_is_done() {
         ("run core.noop -w abc", "argument -w/--width: invalid int value: 'abc'"),
         ("rule list -n abc", "argument -n/--last: invalid int value: 'abc'"),
         ("key set a b --ttl abc", "argument -l/--ttl: invalid int value: 'abc'"),
+        (
+            "execution re-run x --after-rollback repeat",
+            "argument --after-rollback: invalid choice: 'repeat' (choose from 'restart', 'keep')",
+        ),
+        ("execution re-run x --after-rollback", "argument --after-rollback: expected one argument"),
         ("rule delete ''", "argument ref-or-id: must not be empty"),
         ("action get ''", "argument ref-or-id: must not be empty"),
         ("key delete ''", "argument name: must not be empty"),
