@@ -1,5 +1,6 @@
 //! `st2 inquiry respond`, `approve` and `reject`.
 
+use api::executions::GetExecutionWait;
 use api::inquiries::{ApproveInquiry, DecisionInput, GetInquiry, InquiryResponse, RejectInquiry, RespondToInquiry};
 use api_client::IntoRequest;
 use model::Object;
@@ -47,16 +48,27 @@ async fn decide(context: &Context, is_approved: bool) -> Result<()> {
         true => ("Approved", context.client.call(ApproveInquiry { id: id.to_owned() }.body(&body)).await),
         false => ("Rejected", context.client.call(RejectInquiry { id: id.to_owned() }.body(&body)).await),
     };
+    let decided = name_open_inquiry(context, id, decided).await;
     let approval = if_found(decided)?.ok_or_else(|| Error::failed(format!("Inquiry \"{id}\" doesn't exist.")))?;
     let data = context.style.format.data(&json!(approval));
     print_line(&data.unwrap_or_else(|| format!("{verb}: {}", approval.title)));
     Ok(())
 }
 
+/// Adds to a refusal the inquiry that an execution waits for. People often pass the id of the workflow instead.
+async fn name_open_inquiry<T>(context: &Context, id: &str, answer: Result<T>) -> Result<T> {
+    let Err(Error::Http { status: status @ 400, text, fault }) = answer else { return answer };
+    let wait = context.client.call(GetExecutionWait { id: id.to_owned() }).await;
+    let open = wait.ok().and_then(|wait| wait.inquiry).filter(|inquiry| inquiry.to_string() != id);
+    let advice = open.map(|inquiry| format!("\nThis execution waits for the inquiry {inquiry}. Use that ID instead."));
+    Err(Error::Http { status, text: text + &advice.unwrap_or_default(), fault })
+}
+
 async fn respond(context: &Context) -> Result<()> {
     let id = context.argument("id")?;
     let unknown = || Error::failed(format!("Resource with id \"{id}\" doesn't exist."));
-    let inquiry = if_found(context.client.call(GetInquiry { id: id.to_owned() }).await)?.ok_or_else(unknown)?;
+    let inquiry = context.client.call(GetInquiry { id: id.to_owned() }).await;
+    let inquiry = if_found(name_open_inquiry(context, id, inquiry).await)?.ok_or_else(unknown)?;
     let response = match context.matches.one("response") {
         Some(text) => json_object("--response", text)?,
         None => {

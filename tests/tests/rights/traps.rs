@@ -69,3 +69,19 @@ async fn a_share_warns_of_the_hosts_of_steps() -> Result<()> {
     assert_has(site.st2("action share ops.roll ana")?, "choose any host");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn approval_of_a_run_names_its_inquiry() -> Result<()> {
+    let Some(site) = Site::start(&[]).await? else { return Ok(()) };
+    site.workflow("flow", super::one_task("core.approve", json!({"title": "Go?"})))?;
+    site.st2("pack install ./ops")?;
+    let id = site.admin.run("ops.flow", json!({})).await?;
+    let path = format!("/v1/executions/{id}/wait");
+    let find_inquiry = || async { Some(site.admin.get(&path).await.ok()?["inquiry"].as_str()?.to_owned()) };
+    let inquiry = e2e::eventually("the workflow asks", test_support::TEST_TIMEOUT, find_inquiry).await;
+    for command in ["approve", "reject", "respond"] {
+        let refusal = site.st2(&format!("inquiry {command} {id}")).unwrap_err();
+        assert_has(refusal, &format!("waits for the inquiry {inquiry}"));
+    }
+    Ok(())
+}
