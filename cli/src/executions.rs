@@ -85,7 +85,7 @@ async fn cancel(context: &Context) -> Result<()> {
         } else {
             context.client.document(CancelExecution { id: id.clone() }).await
         };
-        let text = match answer {
+        let text = match &answer {
             Ok(answer) if answer.is_null() => format!("Cannot cancel action execution with id {id}."),
             Ok(answer) => match answer.get("faultstring").and_then(Value::as_str) {
                 Some(fault) => fault.to_owned(),
@@ -93,9 +93,13 @@ async fn cancel(context: &Context) -> Result<()> {
             },
             // a missing execution is only reported; any other error ends the command
             Err(error @ Error::Http { status: 404, .. }) => error.fault(),
-            Err(error) => return Err(error),
+            Err(_) => return answer.map(drop),
         };
         print_line(&text);
+        // The pause of a restore outlasts a cancellation.
+        if let Some(paused) = answer.ok().filter(|answer| answer["context"]["paused_by"].is_string()) {
+            crate::wait_reason::explain(context, &paused).await;
+        }
     }
     Ok(())
 }

@@ -186,6 +186,8 @@ async fn restore_holds_a_cluster_and_the_cleanups_of_its_workflows() -> Result<(
         .await;
     }
     assert_eq!(gates.starts("undo-resumed"), 0);
+    let canceled = api.st2(&lab.dir).args(["execution", "cancel", &ids[1]]).output()?;
+    assert!(String::from_utf8_lossy(&canceled.stderr).contains("st2 execution cancel --force"), "{canceled:?}");
     let decisions =
         [(json!({"status": "resuming"}), "failed"), (json!({"status": "canceled", "force": true}), "canceled")];
     for (id, (decision, status)) in ids.iter().zip(decisions) {
