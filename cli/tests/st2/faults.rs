@@ -133,6 +133,35 @@ fn task_that_starts_while_the_stream_is_broken_is_followed() {
     assert!(printed.contains("from a"), "{printed}");
 }
 
+/// The first chunk is older than the command, the second is written while the stream is broken, and no event tells of the last.
+#[test]
+fn output_that_the_stream_has_missed_is_printed_once() {
+    const TASK: &str = "0123456789abcdef0123456a";
+    let home = tempfile::tempdir().unwrap();
+    let id = |number: usize| format!("{number:024x}");
+    let chunk = move |number: usize| {
+        json!({"id": id(number), "execution": TASK, "execution_id": TASK, "task": "a", "output_type": "stdout",
+            "timestamp": "2026-01-01T00:00:00.000000Z", "data": format!("line {number}\n")})
+    };
+    let event = |number| format!("event: st2.execution.output__create\ndata: {}\n\n", chunk(number));
+    let events = [event(2), event(3), completion_of_the_workflow()].concat();
+    let server = Server::start(move |request, earlier| match (request.line.split('/').next_back(), earlier) {
+        (Some("stream"), 0) => Reply::Events(String::new()),
+        (Some("stream"), _) => Reply::Events(events.clone()),
+        (Some("children"), _) => Reply::json(&json!([])),
+        (Some("lines"), _) => {
+            let stored = [1, 2, 2, 4][earlier.min(3)];
+            let after = request.query.split('&').find_map(|pair| pair.strip_prefix("after=")?.parse().ok());
+            let chunks = Vec::from_iter((after.unwrap_or(0) + 1..=stored).map(chunk));
+            Reply::json(&json!({"chunks": chunks, "after": stored.to_string()}))
+        }
+        _ => Reply::json(&workflow_with_a_task("running")),
+    });
+    let printed = text(&st2(home.path(), &server.base).args(["execution", "tail", ID]).output().unwrap());
+    assert!(printed.contains("has started.\n\nline 2\nline 3\nline 4\n\nExecution"), "{printed}");
+    assert!(!printed.contains("line 1") && !printed.contains("warning"), "{printed}");
+}
+
 /// The event of the completion is lost, while events of other executions continue.
 #[test]
 fn an_install_ends_though_nobody_tells_of_it() {

@@ -12,6 +12,7 @@ mod hosts;
 mod local_edits;
 mod steps;
 mod stored_secrets;
+mod tail;
 mod tokens;
 mod traps;
 mod values;
