@@ -57,7 +57,7 @@ pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Wor
         (WorkflowEngine::Orquesta, Some(graph(&definition)), tasks, truncated)
     };
     let cleanup = cleanup_steps.or_else(|| graph.as_ref().map(|graph| failure_handlers(graph, &tasks)));
-    let cleanup = cleanup.filter(|names| !names.is_empty()).map(|names| cleanup_warning(&names));
+    let cleanup = cleanup.filter(|names| !names.is_empty()).map(|names| cleanup_warning(&names, &tasks));
     let affected = graph.as_ref().map(|graph| stale_callbacks::affected_tasks(graph, &definitions));
     let affected = affected.filter(|names| tasks.iter().any(|task| names.contains(&task.task)));
     let callbacks = affected.as_ref().map(|_| CALLBACK_WARNING.to_owned());
@@ -113,7 +113,16 @@ fn failure_handlers(graph: &WorkflowGraph, tasks: &[WorkflowTask]) -> Vec<String
     names
 }
 
-fn cleanup_warning(names: &[String]) -> String {
+fn cleanup_warning(names: &[String], tasks: &[WorkflowTask]) -> String {
+    let is_canceled = |task: &WorkflowTask| matches!(task.status, WorkflowStatus::Execution(status) if Status::from(status) == Status::Canceled);
+    // The state doesn't say whether a canceled task had started.
+    if tasks.iter().filter(|task| names.contains(&task.task)).all(is_canceled) {
+        return format!(
+            "Cleanup or a failure branch was canceled ({}). Check whether it had started: a re-run from a task doesn't \
+             repeat work that it has undone.",
+            names.join(", ")
+        );
+    }
     format!(
         "Cleanup or a failure branch has already run ({}). If it undid earlier work, a re-run from a task \
          doesn't repeat that work: re-run the whole workflow instead.",

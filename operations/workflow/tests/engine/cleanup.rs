@@ -188,6 +188,7 @@ async fn cancellation_runs_only_finally_until_it_is_forced() {
     assert_eq!(run.canceled(), "report");
     run.set("report", Canceled).await;
     assert_eq!(run.status(), Canceled);
+    assert!(run.view().await["rerun_warning"].as_str().unwrap().contains("was canceled (report). Check whether"));
 
     let mut run = Run::start(FLOW).await;
     run.send(message::forced_cancel).await;
