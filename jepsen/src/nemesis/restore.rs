@@ -58,7 +58,7 @@ pub async fn restore(installation: &mut dyn Installation, clock: RunClock) -> Re
     let replaced = list(&log_in(installation.balancer(), installation.password()).await?).await?;
     let output = replace_data(installation).await?;
     let decisions = [Decision::Resume, Decision::ForceCancel].into_iter().cycle();
-    let paused = ids(&output).map(str::to_owned).zip(decisions).collect();
+    let paused = paused_workflows(&output).map(str::to_owned).zip(decisions).collect();
     let ledgers = block_in_place(|| Ledgers::mark(installation.shared()))?;
     let mut record = RestoreRecord { backup, replaced, restored: clock.now(), paused, ..RestoreRecord::default() };
     start_nodes(installation).await?;
@@ -73,6 +73,12 @@ pub async fn restore(installation: &mut dyn Installation, clock: RunClock) -> Re
     until_complete(&api, &record).await?;
     record.decided = ledgers.observe(&api).await?;
     Ok(record)
+}
+
+/// Returns the workflows that `squall restore` lists as paused. It lists other executions too.
+fn paused_workflows(output: &str) -> impl Iterator<Item = &str> {
+    let list = output.lines().skip_while(|line| !line.contains("whose outcome is unknown")).skip(1);
+    list.take_while(|line| line.starts_with(' ')).flat_map(ids)
 }
 
 /// Stops all nodes, restores the archive, and returns the output of `squall restore`.

@@ -16,8 +16,8 @@ use crate::nested::has_tasks;
 pub struct PausedWorkflow {
     pub id: Id,
     pub action: String,
-    /// Names of the tasks whose outcome is unknown.
-    pub tasks: BTreeSet<String>,
+    /// Names of the tasks whose outcome is unknown, each with its hosts.
+    pub tasks: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// Pauses the workflows that had a running task, and returns them. Also keeps running executions from starting any
@@ -32,8 +32,10 @@ pub async fn prepare(store: &dyn Store, workflows: &dyn Reader, now: Timestamp) 
     while let Some(page) = store.next_page::<Execution>(query.clone(), &mut after).await? {
         for mut execution in page {
             if let Some(root) = workflow_to_pause(store, workflows, &execution).await? {
-                let listed = PausedWorkflow { id: root.id, action: root.doc.action, tasks: BTreeSet::new() };
-                paused.entry(listed.id).or_insert(listed).tasks.insert(task_name(&execution).to_owned());
+                let listed = PausedWorkflow { id: root.id, action: root.doc.action, tasks: BTreeMap::new() };
+                let tasks = &mut paused.entry(listed.id).or_insert(listed).tasks;
+                let hosts = execution.hosts.iter().flat_map(|hosts| hosts.names()).cloned();
+                tasks.entry(task_name(&execution).to_owned()).or_default().extend(hosts);
             }
             if execution.adoptable {
                 let has_record = execution.is_under_way_elsewhere();
@@ -168,7 +170,11 @@ pub(crate) mod tests {
             let states = [outer_has_state.then_some(rollout), nested_has_state.then_some(nested)];
             let paused = prepare_with_states(&store, &Vec::from_iter(states.into_iter().flatten())).await;
             let listed = Vec::from_iter(paused.into_iter().map(|workflow| (workflow.id, workflow.tasks)));
-            assert_eq!(listed, vec![(rollout, BTreeSet::from(["patch".to_owned()])); pauses], "{states:?}, {has_task}");
+            assert_eq!(
+                listed,
+                vec![(rollout, BTreeMap::from([("patch".to_owned(), BTreeSet::new())])); pauses],
+                "{states:?}, {has_task}"
+            );
         }
     }
 
@@ -176,7 +182,9 @@ pub(crate) mod tests {
     async fn script_without_a_record_is_not_adopted_and_only_its_workflow_is_paused() {
         let store = SqliteStore::temporary().await.unwrap();
         let rollout = put(&store, "rollout", Status::Running, json!({})).await;
-        let script = put(&store, "script", Status::Running, json!({"parent": rollout, "adoptable": true})).await;
+        let script =
+            put(&store, "script", Status::Running, json!({"parent": rollout, "adoptable": true, "hosts": ["web2"]}))
+                .await;
         let record = json!({"parent": rollout, "adoptable": true, "remote_work": {"hosts": ["web1"]}});
         let started = put(&store, "started", Status::Running, record).await;
         let asking = put(&store, "asking", Status::Running, json!({})).await;
@@ -186,6 +194,7 @@ pub(crate) mod tests {
 
         let paused = prepare_with_states(&store, &[rollout, asking]).await;
         assert_eq!(Vec::from_iter(paused.iter().map(|workflow| workflow.id)), [rollout]);
+        assert_eq!(paused[0].tasks["script"], BTreeSet::from(["web2".to_owned()]));
         let read = async |id| store.read::<Execution>(id).await.unwrap().unwrap().doc;
         assert!(!read(script).await.adoptable);
         let started = read(started).await;

@@ -218,6 +218,7 @@ impl Staged {
             }
             permits::rebuild(&store, now).await?;
             plan.paused = interrupted::prepare(&store, &workflows, now).await?;
+            plan.continuing = resumption::find_continuing(&store).await?;
             if let Some(node) = &self.options.hold {
                 // A single node may get its name from an environment that this command doesn't have.
                 plan.held_nodes = cordons::known_nodes(installation.store.as_deref().unwrap_or(&store)).await?;

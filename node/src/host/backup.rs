@@ -1,11 +1,12 @@
 //! `squall backup` and `squall restore`.
 
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use backup::resumption::{MAX_COUNTED_TICKS, Resumption, SkippedTicks};
+use backup::resumption::{Continuing, MAX_COUNTED_TICKS, Resumption, SkippedTicks};
 use backup::{Installation, PausedWorkflow, Progress, RestoreOptions, Restored, Staged};
 use clap::Args;
 use tokio::time::timeout;
@@ -140,7 +141,11 @@ pub async fn restore(arguments: &RestoreArguments) -> Result<()> {
     }
     warn_of_lost_secrets(&losses.secrets);
     match restored {
-        Some(restored) => report(&restored, arguments, &installation),
+        Some(restored) => {
+            report(&restored, arguments, &installation)?;
+            // A service has started again by now, and so will the nodes of a playbook.
+            advise_to_hold(&restored, arguments, !is_service && !arguments.no_hints)
+        }
         None => print(&format!("{} can be restored here. Nothing was changed.", arguments.file.display())),
     }
 }
@@ -178,7 +183,15 @@ fn report(restored: &Restored, arguments: &RestoreArguments, installation: &Inst
     if arguments.files_only || arguments.workflows_only { Ok(()) } else { report_resumption(&restored.resumption) }
 }
 
-fn report_resumption(Resumption { skipped, unfinished, paused, held_nodes }: &Resumption) -> Result<()> {
+fn advise_to_hold(restored: &Restored, arguments: &RestoreArguments, is_in_time: bool) -> Result<()> {
+    let is_whole = !arguments.files_only && !arguments.workflows_only;
+    if is_in_time && is_whole && !arguments.hold && !restored.resumption.continuing.listed.is_empty() {
+        print("To review them before anything runs, repeat this restore with --hold before you start Squall.")?;
+    }
+    Ok(())
+}
+
+fn report_resumption(Resumption { skipped, unfinished, paused, continuing, held_nodes }: &Resumption) -> Result<()> {
     if !skipped.is_empty() {
         print("Timers resume from now. These runs were due after the backup, and are skipped:")?;
     }
@@ -193,6 +206,7 @@ fn report_resumption(Resumption { skipped, unfinished, paused, held_nodes }: &Re
         print(&format!("Executions that were unfinished at the time of the backup: {unfinished}"))?;
     }
     report_paused(paused)?;
+    report_continuing(continuing)?;
     if !held_nodes.is_empty() {
         print(
             "These nodes are cordoned, and start no action. With Squall running, cancel the executions that must not \
@@ -208,11 +222,36 @@ fn report_paused(workflows: &[PausedWorkflow]) -> Result<()> {
     }
     print("These workflows had a running task, whose outcome is unknown. They start no further task and no cleanup:")?;
     for PausedWorkflow { id, action, tasks } in workflows {
-        print(&format!("  {id}  {action}: {}", Vec::from_iter(tasks.iter().map(String::as_str)).join(", ")))?;
+        let tasks = Vec::from_iter(tasks.iter().map(|(task, hosts)| with_hosts(task, hosts)));
+        print(&format!("  {id}  {action}: {}", tasks.join(", ")))?;
     }
     print("Check what these tasks have done. Then, with Squall running, decide about each workflow:")?;
     print("  st2 execution resume ID          continues as after a failure, including any cleanup")?;
     print("  st2 execution cancel --force ID  ends it without its cleanup")
+}
+
+fn with_hosts(task: &str, hosts: &BTreeSet<String>) -> String {
+    const MAX_HOSTS: usize = 10;
+    let listed = Vec::from_iter(hosts.iter().take(MAX_HOSTS).map(String::as_str)).join(", ");
+    match hosts.len() {
+        0 => task.to_owned(),
+        1..=MAX_HOSTS => format!("{task} (on {listed})"),
+        count => format!("{task} (on {listed} and {} more)", count - MAX_HOSTS),
+    }
+}
+
+fn report_continuing(Continuing { listed, unlisted }: &Continuing) -> Result<()> {
+    if listed.is_empty() {
+        return Ok(());
+    }
+    print("These executions continue from the time of the backup. Whatever they did after it runs AGAIN:")?;
+    for (id, action) in listed {
+        print(&format!("  {id}  {action}"))?;
+    }
+    if *unlisted > 0 {
+        print(&format!("  and {unlisted} more"))?;
+    }
+    Ok(())
 }
 
 fn warn_of_lost_secrets(names: &[String]) {
