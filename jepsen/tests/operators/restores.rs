@@ -60,6 +60,12 @@ async fn assert_fails_with(api: &Api, id: &str, reason: &str) {
     assert!(execution["result"].to_string().contains(reason), "{reason}: {execution:#}");
 }
 
+/// Checks that the table of a run shows no step as failed, and at least one as unknown.
+async fn assert_outcome_is_unknown(api: &Api, id: &str) {
+    let table = api.get(&format!("/v1/executions/{id}/table")).await.unwrap().to_string();
+    assert!(table.contains(r#""state":"unknown""#) && !table.contains(r#""state":"failed""#), "{table}");
+}
+
 async fn single_node() -> Result<Option<TestCluster>> {
     TestCluster::start(TestClusterOptions { nodes: 1, ..TestClusterOptions::default() }.with_long_sessions()).await
 }
@@ -153,6 +159,7 @@ async fn workflows_fail_with_the_reason_after_mongodb_is_restored() -> Result<()
     lab.restart(0).await?;
     assert_fails_with(&api, &ends, "has ended as succeeded").await;
     assert_fails_with(&api, &asks, "execution of this task is missing").await;
+    assert_outcome_is_unknown(&api, &asks).await;
     assert_eq!(["ends", "second", "asks"].map(|name| gates.starts(name)), [1; 3]);
     Ok(())
 }
@@ -162,7 +169,7 @@ async fn workflows_fail_with_the_reason_after_mongodb_is_restored() -> Result<()
 async fn nested_workflow_that_began_during_a_backup_causes_no_rollback() -> Result<()> {
     let Some(mut lab) = single_node().await? else { return Ok(()) };
     let (api, gates) = (lab.admin(0).await, Gates::new(&lab)?);
-    add_workflow(&api, "nested", "orquesta", &sequence(&[("core.ask", json!({"route": "ops"}))])).await?;
+    add_workflow(&api, "nested", "orquesta", &sequence(&[("core.wait", json!({"duration": "1h"}))])).await?;
     let tasks = json!({
         "first": {"action": "core.local", "input": gates.step("first"), "next": [{"do": "patch"}]},
         "patch": {"action": "default.nested"},
@@ -170,22 +177,29 @@ async fn nested_workflow_that_began_during_a_backup_causes_no_rollback() -> Resu
     });
     let definition = json!({"version": 1.0, "tasks": tasks, "on_failure": ["undo"]});
     gates.open("undo")?;
+    let other = start(&api, "other", "orquesta", &sequence(&[("core.ask", json!({"route": "ops"}))])).await?;
+    until_reason(&api, &other, "response").await;
     let rollout = start(&api, "rollout", "orquesta", &definition).await?;
     gates.started("first").await;
     copy_postgres(&mut lab, "data", "backup")?;
     gates.open("first")?;
     let first_of = async |path: &str| api.get(path).await.ok()?.as_array()?.first().cloned();
-    let inquiry =
-        eventually("the nested workflow asks", TEST_TIMEOUT, || first_of("/v1/executions?status=pending")).await;
+    let wait =
+        eventually("the nested workflow waits", TEST_TIMEOUT, || first_of("/v1/executions?status=delayed")).await;
     lab.stop(0, TEST_TIMEOUT).await?;
     copy_postgres(&mut lab, "backup", "data")?;
 
     let archive = lab.dir.join("archive").display().to_string();
     lab.operate(0, &["backup", &archive])?;
     let printed = lab.operate(0, &["restore", &archive])?;
+    let continuing = format!("runs AGAIN:\n  {other}  default.other\nTo review them before anything runs, repeat");
+    assert!(printed.contains(&continuing), "{printed}");
     assert!(printed.contains(&format!("{rollout}  default.rollout: patch")), "{printed}");
     lab.restart(0).await?;
-    assert_fails_with(&api, inquiry["parent"].as_str().unwrap(), "state is missing").await;
+    assert_fails_with(&api, wait["parent"].as_str().unwrap(), "state is missing").await;
+    let canceled = assert_ends_as(&api, wait["id"].as_str().unwrap(), "canceled").await;
+    assert_eq!(canceled["result"]["message"], "Action canceled, because its workflow can't continue.");
+    assert_outcome_is_unknown(&api, &rollout).await;
     let path = format!("/v1/executions/{rollout}");
     let is_paused = || async { (api.get(&path).await.ok()?["status"] == "paused").then_some(()) };
     eventually("the rollout is paused", TEST_TIMEOUT, is_paused).await;

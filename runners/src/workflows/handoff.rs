@@ -21,7 +21,7 @@ use super::Workflows;
 use super::authors::store_authors;
 use super::inspect::{MistralFile, examine_for, examine_mistral_for};
 use super::origins::{self, ORQUESTA_CONTEXT};
-use super::reconcile::LOST_STATE;
+use super::reconcile::lost_state;
 use super::rerun::Rerun;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::execute::text;
@@ -76,7 +76,7 @@ impl WorkflowRunner {
         let (Self::ActionChain(workflows) | Self::Mistral(workflows) | Self::Orquesta(workflows)) = self;
         if run.execution.attempt > 1 && workflows.has_lost_state(run.execution.id).await? {
             Box::pin(workflows.cancel_tasks(run.execution.id)).await?;
-            return Err(HandoffError::refused(LOST_STATE));
+            return Err(HandoffError::refused(&lost_state()));
         }
         match (self, Rerun::from_execution(run.execution)) {
             (Self::ActionChain(_), _) => workflows.begin_chain(run).await,

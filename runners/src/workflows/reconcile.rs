@@ -14,12 +14,12 @@
 
 use std::collections::BTreeSet;
 
-use domain::executions::control::cancel::cancel_task;
+use domain::executions::control::cancel::cancel_orphan;
 use domain::executions::record::unfinished;
 use domain::executions::wait::inquiry;
 use domain::executions::{self, Outcome};
 use domain::{DomainError, Result};
-use model::execution::CancelMode;
+use model::execution::failure::{AFTER_LOSS_OF_EXECUTIONS, AFTER_LOSS_OF_STATE};
 use model::{Execution, Id, Object, Resource, Status, Versioned};
 use serde_json::{Value, json};
 use store::{Condition, Query, StoreExt};
@@ -33,11 +33,18 @@ use super::{Workflows, domain_error};
 /// Number of executions that are read at a time.
 pub(super) const PAGE_SIZE: usize = 100;
 
-pub(super) const LOST_STATE: &str = "The workflow's state is missing, as after a restore or a failover of the workflow \
-    database. Starting again would run its tasks twice. Its waiting tasks were canceled, and on_failure and finally \
-    were skipped.";
-const LOST_TASK: &str = "The execution of this task is missing, as after a restore of the store. It may have run, so it \
-    isn't started again.";
+pub(super) fn lost_state() -> String {
+    format!(
+        "The workflow's state is missing, {AFTER_LOSS_OF_STATE}. Starting again would run its tasks twice. Its waiting \
+         tasks were canceled, and its own on_failure and finally were skipped."
+    )
+}
+
+fn lost_task() -> String {
+    format!(
+        "The execution of this task is missing, {AFTER_LOSS_OF_EXECUTIONS}. It may have run, so it isn't started again."
+    )
+}
 
 /// Returns `true` if an execution is the one that an order asks for.
 pub(super) fn is_for(order: &ChildExecutionRequest, execution: &Execution) -> bool {
@@ -108,7 +115,7 @@ impl Workflows {
         }
         for child in missing {
             has_missed |=
-                self.redeliver(head.id, message::refused(child, LOST_TASK, true, self.services.now())).await?;
+                self.redeliver(head.id, message::refused(child, &lost_task(), true, self.services.now())).await?;
         }
         if !self.is_at(&head).await? {
             // An ordinary step changes the revision too.
@@ -159,7 +166,7 @@ impl Workflows {
     async fn reconcile_status(&self, execution: Versioned<Execution>, head: &WorkflowRow) -> Result<()> {
         if head.finished.is_some() {
             let reason = format!(
-                "The workflow has ended as {}, but its result and later tasks are missing, as after a restore of the store.",
+                "The workflow has ended as {}, but its result and later tasks are missing, {AFTER_LOSS_OF_EXECUTIONS}.",
                 head.status
             );
             return Box::pin(self.fail(execution, &reason)).await;
@@ -176,7 +183,7 @@ impl Workflows {
     /// Returns `true` if the workflow has failed.
     async fn reconcile_missing(&self, execution: Versioned<Execution>) -> Result<bool> {
         if self.has_lost_state(execution.id).await? {
-            return Box::pin(self.fail(execution, LOST_STATE)).await.map(|()| true);
+            return Box::pin(self.fail(execution, &lost_state())).await.map(|()| true);
         }
         // In the other statuses, recovery handles it as a workflow that hasn't begun.
         if execution.status == Status::Running {
@@ -223,7 +230,7 @@ impl Workflows {
                 if task.status == Status::Pending {
                     Box::pin(inquiry::complete(services, &task, Status::Canceled, None)).await?;
                 } else if task.status.is_unclaimed() || task.action_is_workflow {
-                    Box::pin(cancel_task(services, None, &task, CancelMode::Graceful)).await?;
+                    Box::pin(cancel_orphan(services, &task)).await?;
                 }
             }
         }

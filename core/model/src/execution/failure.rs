@@ -3,6 +3,16 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// Part of the error of a workflow whose state is missing, or is older than its executions.
+pub const AFTER_LOSS_OF_STATE: &str = "as after a restore or a failover of the workflow database";
+/// Part of the error of a workflow whose executions are older than its state.
+pub const AFTER_LOSS_OF_EXECUTIONS: &str = "as after a restore of the store";
+
+/// Returns `true` if a workflow has failed because a part of its history is lost. Its work may have succeeded.
+pub fn is_loss_of_history(cause: &str) -> bool {
+    cause.contains(AFTER_LOSS_OF_STATE) || cause.contains(AFTER_LOSS_OF_EXECUTIONS)
+}
+
 /// The cause of a failure, with secrets masked. For a workflow, it describes the first failed task, even a nested one.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FailureSummary {

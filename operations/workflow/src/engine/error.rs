@@ -1,6 +1,7 @@
 //! Errors of the engine.
 
 use budget::LimitExceeded;
+use model::execution::failure::AFTER_LOSS_OF_STATE;
 use workflow_state::StateError;
 
 use super::HostError;
@@ -25,10 +26,7 @@ pub enum EngineError {
     /// The reason why a step that crashes nodes is given up.
     #[error("{0}")]
     CrashLoop(String),
-    #[error(
-        "its state is older than its executions, as after a restore or a failover of the workflow database, and \
-         continuing could run a task twice"
-    )]
+    #[error("its state is older than its executions, {AFTER_LOSS_OF_STATE}, and continuing could run a task twice")]
     Diverged,
 }
 

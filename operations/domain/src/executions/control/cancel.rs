@@ -21,11 +21,13 @@ pub(super) struct Cancellation<'a> {
     pub mode: CancelMode,
     /// The user whose rights decide which nested workflows can be forced.
     pub limited_user: Option<&'a str>,
+    /// Replaces the usual message in the result.
+    pub note: Option<&'static str>,
 }
 
 impl<'a> Cancellation<'a> {
     pub const fn graceful(user: &'a str) -> Self {
-        Self { user, mode: CancelMode::Graceful, limited_user: None }
+        Self { user, mode: CancelMode::Graceful, limited_user: None, note: None }
     }
 
     /// Cancels an execution, but not the workflows above it.
@@ -91,8 +93,16 @@ pub async fn cancel_task(
             (CancelMode::Forced | CancelMode::Graceful, _) => false,
         };
     let user = task.user().unwrap_or(&services.settings.system_user);
-    let cancellation = if is_spared { Cancellation::graceful(user) } else { Cancellation { user, mode, limited_user } };
+    let cancellation =
+        if is_spared { Cancellation::graceful(user) } else { Cancellation { user, mode, limited_user, note: None } };
     store(services, task.id, None, cancellation).await.map(ControlOutcome::into_execution)
+}
+
+/// Cancels a task whose workflow can't continue, in the name of the system.
+pub async fn cancel_orphan(services: &Services, task: &Execution) -> Result<()> {
+    let note = Some("Action canceled, because its workflow can't continue.");
+    let cancellation = Cancellation { note, ..Cancellation::graceful(&services.settings.system_user) };
+    store(services, task.id, None, cancellation).await.map(drop)
 }
 
 /// Cancels an execution that has lost its purpose before it started.
@@ -113,12 +123,12 @@ async fn store(
     expected: Option<u64>,
     cancellation: Cancellation<'_>,
 ) -> Result<ControlOutcome> {
-    let Cancellation { user, mode, limited_user } = cancellation;
+    let Cancellation { user, mode, limited_user, note } = cancellation;
     let forced_by = limited_user.filter(|_| mode == CancelMode::Forced);
-    let message = match mode {
+    let message = note.unwrap_or(match mode {
         CancelMode::Timeout => crate::executions::show::fault::TIMEOUT_NOTE,
         CancelMode::Graceful | CancelMode::Forced => "Action canceled by user.",
-    };
+    });
     let mut accepted = false;
     let execution = change_stored(services, id, None, expected, |execution, now| {
         if execution.status == Status::Pending && execution.runner_type == kinds::APPROVAL {

@@ -128,7 +128,7 @@ impl<'a> Control<'a> {
 
     /// Cancels the execution. For a nested Orquesta workflow, the root is canceled too, and with it all of its tasks.
     async fn cancel(&self, services: &Services, mode: CancelMode) -> Result<ControlOutcome> {
-        let cancellation = Cancellation { user: self.user, mode, limited_user: self.limited_user() };
+        let cancellation = Cancellation { user: self.user, mode, limited_user: self.limited_user(), note: None };
         let outcome = cancellation.store_and_forward(services, self.execution, self.expected).await?;
         if let ControlOutcome::Accepted(execution) = &outcome
             && execution.is_orquesta()

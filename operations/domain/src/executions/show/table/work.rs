@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use api::executions::{CellState, TableCell};
 use model::execution::CancelMode;
+use model::execution::failure::is_loss_of_history;
 use model::execution::outline::CleanupKind;
 use model::execution::remote_work::{HOST_FLAG, HostProgress, PLAYBOOK_ACTION};
 use model::host::selection::HostSelection;
@@ -109,6 +110,9 @@ impl Work {
         let mut outcome = Outcome::from(state_of(execution, started.is_some()));
         if outcome.is_failure() {
             outcome.cause = Some(summary::read(services, execution).await?.whole_cause());
+        }
+        if execution.action_is_workflow && outcome.cause.as_deref().is_some_and(is_loss_of_history) {
+            outcome.state = CellState::Unknown;
         }
         let limit = script_limit(execution, &mask);
         if outcome.state == CellState::Failed {

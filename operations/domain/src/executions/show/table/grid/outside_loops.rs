@@ -150,12 +150,12 @@ impl<'a> Grid<'a> {
         }
     }
 
-    /// Fails the cells of a step whose executions have succeeded in vain, as when its polling has run out of attempts.
+    /// Gives its error to the cells of a step whose executions have succeeded, as when its polling has run out of attempts.
     pub(super) fn overrule(&mut self, column: ColumnId, error: &Mark) {
         let singles = self.single_hosts.iter_mut().filter(|single| single.column == column);
         let placed = self.marks.iter_mut().filter(|((own, _), _)| *own == column).map(|(_, mark)| mark);
         for mark in placed.chain(singles.flat_map(|single| [&mut single.once, &mut single.own])) {
-            mark.cell.state = CellState::Failed;
+            mark.cell.state = error.cell.state;
             mark.cell.cause.clone_from(&error.cell.cause);
         }
     }

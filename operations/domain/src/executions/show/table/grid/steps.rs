@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::executions::CellState;
 use model::Status;
+use model::execution::failure::is_loss_of_history;
 use model::execution::outline::{CleanupKind, InstanceOutline, Outline, StepBody, StepOutline};
 use model::runner::Capabilities;
 
@@ -102,7 +103,8 @@ impl<'a> Grid<'a> {
         if let Some(run) = workflow {
             for (name, cause) in &run.step_errors {
                 let Some(at) = by_name.get(name.as_str()) else { continue };
-                let mut error = Mark { at: run.ended, ..Mark::with_cause(CellState::Failed, cause) };
+                let state = if is_loss_of_history(cause) { CellState::Unknown } else { CellState::Failed };
+                let mut error = Mark { at: run.ended, ..Mark::with_cause(state, cause) };
                 error.cell.execution = Some(run.id);
                 steps[*at].error.get_or_insert(error);
             }
