@@ -25,6 +25,9 @@ async fn main() -> Result<ExitCode> {
         _ = interrupt.recv() => None,
         _ = terminate.recv() => None,
     };
+    if problems.is_none() {
+        println!("Interrupted. The cluster has been removed, and completed rounds are kept.");
+    }
     Ok(if problems == Some(0) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -36,8 +39,9 @@ async fn execute(command: Command) -> Result<usize> {
         Command::Prove { bin_dir, workloads } => prove::run(&bin_dir, &workloads).await?,
         Command::Check { history } => {
             let text = std::fs::read(&history).with_context(|| format!("can't read {}", history.display()))?;
-            let run: RunRecord = serde_json::from_slice(&text)?;
-            let violations = run.check(false);
+            let run: RunRecord =
+                serde_json::from_slice(&text).with_context(|| format!("{} isn't a history", history.display()))?;
+            let violations = run.check(run.ignores_times);
             show(&violations);
             println!("  faults      {}\n  violations  {}", run.faults.len(), violations.len());
             violations.len()

@@ -5,7 +5,7 @@ use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use clap::ValueEnum;
 use futures::FutureExt;
 use jepsen::checker::Violation;
@@ -16,8 +16,8 @@ use jepsen::monitoring::Monitoring;
 use jepsen::nemesis::Nemesis;
 use jepsen::plan::{self, Plan};
 use jepsen::report;
-use jepsen::results::Run;
-use jepsen::run::{RunOptions, Schedule, run as run_round};
+use jepsen::results::{self, Run};
+use jepsen::run::{RunOptions, RunRecord, Schedule, run as run_round};
 use jepsen::summary::Summary;
 use jepsen::test_cluster::{Backend, TestClusterOptions};
 use jepsen::tested_build::Build;
@@ -55,6 +55,26 @@ fn schedule(arguments: &RunArguments, duration: Duration) -> Schedule {
     Schedule::ByChance { nemeses: chosen(&arguments.nemeses, &all), duration }
 }
 
+/// Returns the option without which a nemesis has nothing to break, if it is missing.
+fn missing_option(nemesis: Nemesis, arguments: &RunArguments, coordinators: &[Backend]) -> Option<&'static str> {
+    let has_fleet = chosen(&arguments.workloads, &default_workloads(arguments)).contains(&WorkloadKind::Fleet);
+    match nemesis {
+        Nemesis::Redis if !coordinators.contains(&Backend::Redis) => Some("--coordinators redis"),
+        Nemesis::Zookeeper if !coordinators.contains(&Backend::ZooKeeper) => Some("--coordinators zookeeper"),
+        _ if nemesis.needs_ssh_hosts() && !has_fleet => Some("--workloads fleet"),
+        _ => None,
+    }
+}
+
+fn check_nemeses(arguments: &RunArguments) -> Result<()> {
+    for &nemesis in &arguments.nemeses {
+        if let Some(option) = missing_option(nemesis, arguments, &arguments.coordinators) {
+            bail!("the nemesis {} needs {option}", nemesis.name());
+        }
+    }
+    Ok(())
+}
+
 pub fn options(arguments: &RunArguments, seed: u64, schedule: Schedule) -> RunOptions {
     RunOptions {
         seed,
@@ -70,6 +90,7 @@ pub fn options(arguments: &RunArguments, seed: u64, schedule: Schedule) -> RunOp
 
 /// Returns the number of violations in all rounds, and of rounds that failed. A failed round doesn't end a long run.
 pub async fn run(arguments: &RunArguments) -> Result<usize> {
+    check_nemeses(arguments)?;
     let first_seed = arguments.seed.unwrap_or_else(|| u64::from(rand::random::<u32>()));
     let program = match arguments.on {
         Place::Namespaces => bin_dir(arguments)?.join("squall"),
@@ -77,7 +98,8 @@ pub async fn run(arguments: &RunArguments) -> Result<usize> {
     };
     let build = block_in_place(|| Build::of(&program))?;
     let mut run = Run::begin(command(arguments, first_seed, arguments.minutes, &arguments.coordinators), build);
-    fs::create_dir_all(&arguments.out)?;
+    fs::create_dir_all(&arguments.out)
+        .with_context(|| format!("can't create {}. The lab needs root", arguments.out.display()))?;
     let summary = arguments.out.join("summary.md");
     let rounds = arguments.minutes.div_ceil(arguments.round_minutes);
     let (mut minutes, mut problems) = (arguments.minutes, 0);
@@ -109,9 +131,13 @@ pub async fn run(arguments: &RunArguments) -> Result<usize> {
         }
         // After each round, because a long run may be interrupted.
         run.save(&arguments.out)?;
-        fs::write(&summary, run.summary.to_markdown())?;
+        fs::write(&summary, results::to_markdown(std::slice::from_ref(&run)))?;
     }
     println!("All rounds\n  faults      {}\n  problems    {problems}", run.summary.faults());
+    let unused = Vec::from_iter(arguments.nemeses.iter().copied().filter(|kind| !run.summary.has_fault(&kind.name())));
+    if !unused.is_empty() {
+        println!("  NOT TESTED  {}: the time was too short, or this installation has nothing for them", names(&unused));
+    }
     println!("  table       {}", summary.display());
     Ok(problems)
 }
@@ -128,7 +154,7 @@ pub async fn run_one(
     println!("        get the cluster ready");
     let mut installation = installation(arguments, coordinator).await?;
     let record = match run_round(&mut *installation, options).await {
-        Ok(record) => record,
+        Ok(record) => RunRecord { ignores_times: arguments.ignore_times, ..record },
         Err(error) => {
             report::write_logs(&installation.logs().await?, dir)?;
             return Err(error);
@@ -166,7 +192,10 @@ fn command(arguments: &RunArguments, seed: u64, minutes: u64, coordinators: &[Ba
         arguments.round_minutes,
         names(coordinators)
     );
-    for (option, chosen) in [("workloads", names(&arguments.workloads)), ("nemeses", names(&arguments.nemeses))] {
+    let mut nemeses = arguments.nemeses.clone();
+    nemeses.retain(|nemesis| missing_option(*nemesis, arguments, coordinators).is_none());
+    let nemeses = chosen(&nemeses, &arguments.nemeses);
+    for (option, chosen) in [("workloads", names(&arguments.workloads)), ("nemeses", names(&nemeses))] {
         if !chosen.is_empty() {
             command += &format!(" --{option} {chosen}");
         }
@@ -220,4 +249,36 @@ fn bin_dir(arguments: &RunArguments) -> Result<PathBuf> {
         return Ok(dir.clone());
     }
     Ok(std::env::current_exe()?.parent().context("this program has no directory")?.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+    use crate::arguments::{Arguments, Command};
+
+    fn parse(line: &str) -> RunArguments {
+        let Command::Run(arguments) = Arguments::parse_from(line.split_whitespace()).command else { panic!("{line}") };
+        arguments
+    }
+
+    #[test]
+    fn nemesis_without_a_target_is_refused() {
+        for (options, expected) in [
+            ("--workloads timers --nemeses kill,reboot-host", Some("the nemesis reboot-host needs --workloads fleet")),
+            ("--nemeses kill,redis", Some("the nemesis redis needs --coordinators redis")),
+            ("--nemeses reboot-host,redis --coordinators raft,redis", None),
+            ("--workloads timers", None),
+        ] {
+            let refusal = check_nemeses(&parse(&format!("lab run {options}"))).err().map(|error| error.to_string());
+            assert_eq!(refusal.as_deref(), expected, "{options}");
+        }
+    }
+
+    #[test]
+    fn command_of_a_round_has_only_the_nemeses_of_its_coordinator() {
+        let arguments = parse("lab run --nemeses kill,redis --coordinators raft,redis");
+        assert_eq!(parse(&command(&arguments, 7, 1, &[Backend::Raft])).nemeses, [Nemesis::Kill]);
+    }
 }

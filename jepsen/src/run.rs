@@ -86,6 +86,9 @@ pub struct RunRecord {
     /// Reasons why something is missing here, such as a fault that couldn't be caused.
     pub problems: Vec<String>,
     pub stalls: Vec<Stall>,
+    /// Set if the round ran without latency checks.
+    #[serde(default)]
+    pub ignores_times: bool,
     /// Panics that nodes reported in their logs.
     pub panics: Vec<String>,
     /// Log of each node, by its name. A report with violations has them as files.
@@ -103,6 +106,9 @@ impl RunRecord {
             texts.iter().map(|text| Violation::new(guarantee, text.as_str(), Vec::new())).collect::<Vec<_>>()
         };
         let mut violations = each("runs-are-complete", &self.problems);
+        if self.records.is_empty() {
+            violations.push(Violation::new("workloads-have-results", "no workload has a record", Vec::new()));
+        }
         violations.extend(each("nodes-never-panic", &self.panics));
         violations.extend(self.records.iter().flat_map(Record::check));
         violations.extend(availability::check(&self.faults, &self.records, &self.stalls, ignore_times));
@@ -185,6 +191,7 @@ pub async fn run(installation: &mut dyn Installation, options: &RunOptions) -> R
         restore,
         problems,
         stalls,
+        ignores_times: false,
         panics,
         logs,
         metrics,
@@ -456,6 +463,6 @@ mod tests {
         assert_eq!(panics, ["n1: thread 'main' panicked at src/a.rs:1:2: no value"]);
         let run = RunRecord { panics, problems: vec!["no answer".to_owned()], ..RunRecord::default() };
         let found: Vec<String> = run.check(true).into_iter().map(|violation| violation.guarantee).collect();
-        assert_eq!(found, ["runs-are-complete", "nodes-never-panic"]);
+        assert_eq!(found, ["runs-are-complete", "workloads-have-results", "nodes-never-panic"]);
     }
 }

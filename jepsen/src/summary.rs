@@ -57,6 +57,10 @@ fn total(counts: &BTreeMap<String, Counts>) -> usize {
 }
 
 impl Summary {
+    pub fn has_fault(&self, nemesis: &str) -> bool {
+        self.nemeses.contains_key(nemesis)
+    }
+
     /// Adds the faults, operations and violations of a round.
     pub fn add(&mut self, run: &RunRecord, violations: &[Violation]) {
         self.rounds += 1;

@@ -15,7 +15,7 @@ use jepsen::installation::namespaces::Namespaces;
 use jepsen::monitoring::{Monitoring, Prometheus};
 use jepsen::nemesis::Nemesis;
 use jepsen::report;
-use jepsen::run::{RunOptions, Schedule, run};
+use jepsen::run::{RunOptions, RunRecord, Schedule, run};
 use jepsen::test_cluster::{Backend, SshHosts, TestClusterOptions};
 use jepsen::workload::WorkloadKind;
 
@@ -48,7 +48,7 @@ pub async fn run_round(
         pause_time: Duration::from_millis(500)..Duration::from_secs(1),
         monitoring: if Prometheus::is_installed() { Monitoring::UntilRaised } else { Monitoring::Off },
     };
-    let record = run(&mut installation, &options).await?;
+    let record = RunRecord { ignores_times: true, ..run(&mut installation, &options).await? };
     let violations = record.check(true);
     let command = format!("SQUALL_TEST_SEED={} cargo nextest run -p jepsen {test}", options.seed);
     let page = report::write(&record, &violations, &command, &Path::new(env!("CARGO_TARGET_TMPDIR")).join(test))?;

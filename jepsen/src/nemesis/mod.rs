@@ -204,10 +204,14 @@ impl Nemesis {
             Self::StrayNode => installation.has_spare_host(),
             Self::RequestRestart | Self::RequestRestartAll => installation.restarts_soon(),
             Self::Restore => installation.is_disposable(),
-            Self::PartitionHosts | Self::DropConnections | Self::RebootHost => installation.ssh_hosts().is_some(),
+            _ if self.needs_ssh_hosts() => installation.ssh_hosts().is_some(),
             Self::PostgresqlFailover | Self::LoseHost => installation.has_standbys(),
             _ => self.server().is_none_or(|server| installation.servers().contains(&server)),
         }
+    }
+
+    pub const fn needs_ssh_hosts(self) -> bool {
+        matches!(self, Self::PartitionHosts | Self::DropConnections | Self::RebootHost)
     }
 
     /// Returns `true` if a former release, with which an upgrade begins, may not withstand the fault.

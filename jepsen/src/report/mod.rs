@@ -62,6 +62,7 @@ fn html(run: &RunRecord, violations: &[Violation], command: &str) -> String {
         samples.len(),
         escape(command)
     );
+    page += &scope(run);
     page += &timeline::svg(run, &samples);
     page += &latencies(run);
     page += &faults(run);
@@ -75,6 +76,16 @@ fn html(run: &RunRecord, violations: &[Violation], command: &str) -> String {
         );
     }
     page + "</html>\n"
+}
+
+/// Says what the checkers have judged.
+fn scope(run: &RunRecord) -> String {
+    let workloads = Vec::from_iter(run.records.iter().map(crate::checker::Record::name)).join(", ");
+    let times = if run.ignores_times { " <b>Latencies and recovery times weren't checked.</b>" } else { "" };
+    format!(
+        "<p>Checked: the guarantees of the workloads {workloads}, and those that apply to all workloads. \
+         docs/reference/faults.md lists them.{times}</p>\n"
+    )
 }
 
 fn latencies(run: &RunRecord) -> String {
@@ -163,10 +174,13 @@ mod tests {
             hit_primary: false,
             had_timers: false,
         };
-        let run = RunRecord { seed: 7, ended: 9_000_000, faults: vec![fault], ..RunRecord::default() };
+        let run =
+            RunRecord { seed: 7, ended: 9_000_000, faults: vec![fault], ignores_times: true, ..RunRecord::default() };
         let violation = Violation::new("status-transitions", "a < b", vec!["1 requested".to_owned()]);
         let page = html(&run, &[violation], "squall-jepsen run --seed 7");
-        for part in ["the kill of n2", "never", "status-transitions: a &lt; b", "1 requested", "--seed 7"] {
+        for part in
+            ["the kill of n2", "never", "status-transitions: a &lt; b", "1 requested", "--seed 7", "weren't checked"]
+        {
             assert!(page.contains(part), "{part} is missing: {page}");
         }
     }
