@@ -182,9 +182,13 @@ pub(crate) mod tests {
     async fn script_without_a_record_is_not_adopted_and_only_its_workflow_is_paused() {
         let store = SqliteStore::temporary().await.unwrap();
         let rollout = put(&store, "rollout", Status::Running, json!({})).await;
-        let script =
-            put(&store, "script", Status::Running, json!({"parent": rollout, "adoptable": true, "hosts": ["web2"]}))
-                .await;
+        let script = put(
+            &store,
+            "script",
+            Status::Running,
+            json!({"parent": rollout, "adoptable": true, "hosts": {"names": ["web2"]}}),
+        )
+        .await;
         let record = json!({"parent": rollout, "adoptable": true, "remote_work": {"hosts": ["web1"]}});
         let started = put(&store, "started", Status::Running, record).await;
         let asking = put(&store, "asking", Status::Running, json!({})).await;
