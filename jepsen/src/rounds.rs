@@ -250,35 +250,3 @@ fn bin_dir(arguments: &RunArguments) -> Result<PathBuf> {
     }
     Ok(std::env::current_exe()?.parent().context("this program has no directory")?.to_owned())
 }
-
-#[cfg(test)]
-mod tests {
-    use clap::Parser;
-
-    use super::*;
-    use crate::arguments::{Arguments, Command};
-
-    fn parse(line: &str) -> RunArguments {
-        let Command::Run(arguments) = Arguments::parse_from(line.split_whitespace()).command else { panic!("{line}") };
-        arguments
-    }
-
-    #[test]
-    fn nemesis_without_a_target_is_refused() {
-        for (options, expected) in [
-            ("--workloads timers --nemeses kill,reboot-host", Some("the nemesis reboot-host needs --workloads fleet")),
-            ("--nemeses kill,redis", Some("the nemesis redis needs --coordinators redis")),
-            ("--nemeses reboot-host,redis --coordinators raft,redis", None),
-            ("--workloads timers", None),
-        ] {
-            let refusal = check_nemeses(&parse(&format!("lab run {options}"))).err().map(|error| error.to_string());
-            assert_eq!(refusal.as_deref(), expected, "{options}");
-        }
-    }
-
-    #[test]
-    fn command_of_a_round_has_only_the_nemeses_of_its_coordinator() {
-        let arguments = parse("lab run --nemeses kill,redis --coordinators raft,redis");
-        assert_eq!(parse(&command(&arguments, 7, 1, &[Backend::Raft])).nemeses, [Nemesis::Kill]);
-    }
-}

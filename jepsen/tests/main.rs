@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 mod alerts;
+mod arguments;
 mod cluster;
 mod cluster_durable;
 mod cluster_members;
