@@ -192,7 +192,8 @@ it("lets a maintainer create only the team's pack", async () => {
   await button("Save and try").click();
   const file = { name: "a b.csv", mimeType: "text/csv", buffer: Buffer.from("a\nb\n") };
   await region("Try it").getByLabel("Rows").setInputFiles(file);
-  await region("Try it").getByText(file.name).waitFor();
+  // The node replaces the space. The original name shows only during the upload.
+  await region("Try it").getByText("a_b.csv").waitFor();
   await button("Run").click();
   await region("Preview").getByText("2 rows").waitFor();
 });
