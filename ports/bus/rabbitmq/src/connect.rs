@@ -9,6 +9,8 @@ use lapin::uri::{AMQPScheme, AMQPUri};
 use lapin::{Connection, ConnectionProperties};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tokio::runtime::{Builder, Runtime};
+use tokio::sync::OnceCell;
 use tokio::time::timeout;
 
 use crate::Adapter;
@@ -23,7 +25,10 @@ impl Adapter {
             AMQPScheme::AMQP => None,
         };
         let properties = ConnectionProperties::default().with_connection_name(name.into());
-        let runtime = lapin::runtime::default_runtime()?;
+        let runtime = {
+            let _entered = connection_runtime().await.map_err(lapin::Error::from)?.enter();
+            lapin::runtime::default_runtime()?
+        };
         let limit = self.options.connect_timeout;
         // The dial runs on the connection's own thread, which must end by itself if nobody answers.
         let dial = async move |uri: AMQPUri, runtime| {
@@ -43,6 +48,14 @@ impl Adapter {
         let connected = timeout(limit * 2, connecting).await.map_err(|_| ConnectionError::TimedOut)?;
         Ok(connected?)
     }
+}
+
+/// Returns the runtime for the timers and sockets of all connections. It lasts as long as the process, because each
+/// connection has a thread that nobody can join, and that panics if its runtime ends during a dial.
+async fn connection_runtime() -> io::Result<&'static Runtime> {
+    static RUNTIME: OnceCell<Runtime> = OnceCell::const_new();
+    let build = async || Builder::new_multi_thread().worker_threads(1).thread_name("rabbitmq").enable_all().build();
+    RUNTIME.get_or_try_init(build).await
 }
 
 async fn tls_connector(options: &TlsOptions) -> Result<RustlsConnector, ConnectionError> {

@@ -8,3 +8,4 @@ mod contract;
 mod events;
 mod faults;
 mod jobs;
+mod shutdown;
