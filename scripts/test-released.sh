@@ -78,6 +78,8 @@ part_e2e() {
     build_release
     # Its tests of packages copy the web UI from their own tree.
     in_release scripts/build-web.sh
+    # Its test of values operates today's web UI, so it gets today's driver. Its own misreads U+2028 on Node.js 26.
+    printf '#!/bin/sh\nexec "%s" "$@"\n' "$PWD/scripts/drive-browser.sh" >"$tree/scripts/drive-browser.sh"
     export SQUALL_TEST_SERVERS_DIR=$PWD/target/released-servers SQUALL_TEST_REQUIRE_SERVERS=1
     export SQUALL_TEST_BIN_DIR=$programs SQUALL_TEST_SKIPPED=$results/e2e/skipped.txt
     # Its tests expect a host that is gone to be given up within a minute.
