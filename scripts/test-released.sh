@@ -84,9 +84,10 @@ part_e2e() {
     export SQUALL_TEST_BIN_DIR=$programs SQUALL_TEST_SKIPPED=$results/e2e/skipped.txt
     # Its tests expect a host that is gone to be given up within a minute.
     export SQUALL_RUNNERS__CONFIRMATION_TIMEOUT=1s
-    # The release's tree has no history from which its packages could take their date.
-    SOURCE_DATE_EPOCH=$(git log -1 --format=%ct "$release")
-    export SOURCE_DATE_EPOCH
+    # The release's tree has no history from which its packages could take their date. Only the tests get the variable,
+    # because Cargo would rebuild all C libraries for it, and everything above them.
+    local dated
+    dated="env SOURCE_DATE_EPOCH=$(git log -1 --format=%ct "$release")"
     # The tests look for the recordings of StackStorm beside their tree.
     ln -sfn "$(dirname "$PWD")/shared" "$released/shared"
     trap '"$former/servers" down --dir "$SQUALL_TEST_SERVERS_DIR"' EXIT
@@ -102,7 +103,7 @@ path = "$results/e2e/junit.xml"
 filter = 'test(/^crash::/)'
 threads-required = "num-test-threads"
 END
-    export SQUALL_TEST_RESULTS=$results "$(test_runner "$PWD/scripts/measure-test.sh")"
+    export SQUALL_TEST_RESULTS=$results "$(test_runner "$dated $PWD/scripts/measure-test.sh")"
     judge e2e 100 in_release nextest run --workspace --locked --test e2e_tests --no-fail-fast \
         --tool-config-file "released:$results/e2e/nextest.toml" -E "test(/${ONLY:-.}/) - test(/^web_ui::/)"
     if [ -s "$SQUALL_TEST_SKIPPED" ]; then sort -u "$SQUALL_TEST_SKIPPED" | sed 's/^/SKIPPED: /'; fi
