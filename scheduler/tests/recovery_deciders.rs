@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use bus::{Job, Route, Source};
+use bus::{Job, Queue, Route, Source};
 use model::{Claim, Id, Session, Status, Timestamp};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -28,7 +28,7 @@ struct World {
 
 impl World {
     /// Returns a world after some notices, and sweeps that met long queues, rejections and errors.
-    fn disturbed(seed: u64) -> Self {
+    fn disturbed(seed: u64, queue: Queue) -> Self {
         let (mut rng, now, time) = (StdRng::seed_from_u64(seed), Instant::now(), Timestamp::from_micros(1 << 50));
         let work = (0..rng.random_range(1..30_u8))
             .map(|number| {
@@ -36,7 +36,8 @@ impl World {
                 (time.saturating_add(wait), Id::of_content(&[number]))
             })
             .collect();
-        let mut world = Self { rng, decider: JobDecider::new(&RecoverySettings::default(), now), work, now, time };
+        let decider = JobDecider::new(&RecoverySettings::default(), queue, now);
+        let mut world = Self { rng, decider, work, now, time };
         for _ in 0..world.rng.random_range(1..10) {
             if let Some(notice) = [Notice::Backlog, Notice::NodeLost].get(world.rng.random_range(0..4)) {
                 world.decider.notify(*notice, world.now);
@@ -83,10 +84,14 @@ impl World {
     }
 }
 
+fn any_queue(seed: u64) -> Queue {
+    *Queue::ALL.choose(&mut StdRng::seed_from_u64(seed)).unwrap()
+}
+
 #[test]
 fn reported_backlog_is_enqueued_whole_despite_failures() {
     for seed in 0..SEEDS {
-        let mut world = World::disturbed(seed);
+        let mut world = World::disturbed(seed, any_queue(seed));
         world.decider.notify(Notice::Backlog, world.now);
         let enqueued = [world.sweeps(5, 0.8, 0.1), world.sweeps(20, 1.0, 0.0)].concat();
         assert_eq!(BTreeSet::from_iter(enqueued), world.work, "seed {seed}");
@@ -97,7 +102,7 @@ fn reported_backlog_is_enqueued_whole_despite_failures() {
 #[test]
 fn without_notices_only_due_work_is_enqueued_with_backoff_and_never_into_a_long_queue() {
     for seed in 0..SEEDS {
-        let mut world = World::disturbed(seed);
+        let mut world = World::disturbed(seed, any_queue(seed));
         world.sweeps(2, 1.0, 0.0);
         assert!(world.sweeps(3, 0.0, 0.0).is_empty(), "seed {seed}");
         assert!(world.decider.is_behind(), "seed {seed}");
@@ -109,10 +114,32 @@ fn without_notices_only_due_work_is_enqueued_with_backoff_and_never_into_a_long_
     }
 }
 
+/// The crash guard drops a job that doesn't get its turn, however often that happens.
+#[test]
+fn postponed_work_is_enqueued_within_30_seconds_however_long_it_has_waited() {
+    for seed in 0..SEEDS {
+        let mut world = World::disturbed(seed, [Queue::Rules, Queue::PostRun][seed as usize % 2]);
+        let waited = world.rng.random_range(2..200);
+        world.sweeps(waited, 1.0, 0.0);
+        let enqueued = BTreeSet::from_iter(world.sweeps(30, 1.0, 0.0));
+        assert_eq!(Vec::from_iter(enqueued), world.due(), "seed {seed}");
+    }
+}
+
+/// Each repeat adds a job to the queue in which the execution waits for a slot.
+#[test]
+fn waiting_executions_are_enqueued_ever_more_rarely() {
+    for seed in 0..SEEDS / 10 {
+        let mut world = World::disturbed(seed, [Queue::Schedule, Queue::Run][seed as usize % 2]);
+        world.sweeps(200, 1.0, 0.0);
+        assert!(world.sweeps(150, 1.0, 0.0).len() <= world.due().len(), "seed {seed}");
+    }
+}
+
 #[test]
 fn after_a_loss_due_work_passes_a_long_queue_once() {
     for seed in 0..SEEDS {
-        let mut world = World::disturbed(seed);
+        let mut world = World::disturbed(seed, any_queue(seed));
         world.sweeps(2, 1.0, 0.0);
         world.decider.notify([Notice::NodeLost, Notice::NoMajority][seed as usize % 2], world.now);
         let mut enqueued = [world.sweeps(5, 0.0, 0.2), world.sweeps(200, 0.0, 0.0)].concat();

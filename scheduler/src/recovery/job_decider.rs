@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use bus::Job;
+use bus::{Job, Queue};
 use domain::executions::is_external;
 use model::{Id, Timestamp};
 use tokio::time::Instant;
@@ -19,6 +19,9 @@ use crate::settings::RecoverySettings;
 const BACKLOG_LOOK_AHEAD: Duration = Duration::from_secs(900);
 /// Number of pages that one sweep reads of the due work, and of the backlog.
 const PAGES_PER_SWEEP: u32 = 40;
+/// Longest backoff of events and post-run work. The [crash guard](domain::cluster::crash_guard) drops such a job whenever it
+/// postpones it, so the work waits this long although no fault is left.
+const MAX_GUARDED_BACKOFF: Duration = Duration::from_secs(20);
 
 /// The `check_at` of the last document read, and its id, which breaks ties.
 pub type Cursor = (Timestamp, Id);
@@ -74,9 +77,14 @@ pub struct JobDecider {
 
 impl JobDecider {
     /// Begins as after the loss of a node, because nothing is known of earlier jobs.
-    pub fn new(settings: &RecoverySettings, now: Instant) -> Self {
-        let (rescue, backoff) = (Some(Rescue::new(now)), Backoff::new(settings.backoff, settings.max_backoff));
-        Self { phase: Phase::Done, pages: 0, is_reported: true, backlog: None, rescue, backoff }
+    pub fn new(settings: &RecoverySettings, queue: Queue, now: Instant) -> Self {
+        let longest = match queue {
+            Queue::Rules | Queue::PostRun => settings.max_backoff.min(MAX_GUARDED_BACKOFF),
+            // Executions may wait for a slot for hours, and each repeat makes their queue longer.
+            Queue::Schedule | Queue::Run => settings.max_backoff,
+        };
+        let backoff = Backoff::new(settings.backoff, longest);
+        Self { phase: Phase::Done, pages: 0, is_reported: true, backlog: None, rescue: Some(Rescue::new(now)), backoff }
     }
 
     pub fn notify(&mut self, notice: Notice, now: Instant) {

@@ -80,7 +80,7 @@ impl<'a> LostJobs<'a> {
         let (mut known, mut outcome) = (std::mem::take(&mut self.deciders), Ok(()));
         for lane in lanes {
             let now = Instant::now();
-            let mut decider = known.remove(&lane).unwrap_or_else(|| JobDecider::new(self.settings, now));
+            let mut decider = known.remove(&lane).unwrap_or_else(|| JobDecider::new(self.settings, lane.0, now));
             notice(lane.0).into_iter().for_each(|notice| decider.notify(notice, now));
             // After an error, the others still get their notices.
             if is_due && outcome.is_ok() {
