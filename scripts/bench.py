@@ -64,7 +64,8 @@ def growth(label: str, workload: str) -> Row:
 
 
 def waits(label: str, when: str) -> Row:
-    return Row(label, "waits", f"100000 waiting workflows, {when}: # MB*, # % of a core", "{} MB; {} % of a core")
+    pattern = f"100000 waiting workflows, {when}: *, # % of a core*; # MB without program pages"
+    return Row(label, "waits", pattern, "{} % of a core; {} MB")
 
 
 def elements(setting: str) -> Row:
@@ -137,6 +138,8 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         context("… a list of small objects", "records"),
         waits("100,000 workflows that wait for a signal", "after their start"),
         waits("… after a restart", "after a restart"),
+        Row("… checking them once during that restart", "waits",
+            "100000 waiting workflows, the check after a restart: # s", "{} s of CPU time"),
         growth("CPU time for 500 items with a callback URL each", "500 callback URLs"),
         growth("… batches over 2,000 hosts, with as many choices", "2000 hosts in batches with choices"),
         growth("… a workflow that calls itself 1,000 times", "1000 levels of recursion"),

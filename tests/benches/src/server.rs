@@ -4,10 +4,11 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 pub const PASSWORD: &str = "bench-password";
+const QUIET_PERIOD: Duration = Duration::from_secs(1);
 
 /// A running `squall dev`, killed when dropped.
 pub struct Server {
@@ -74,6 +75,19 @@ impl Server {
     /// Returns the milliseconds of processor time for each of `count` executions since [`Self::cpu_time`] was `before`.
     pub fn cpu_millis_each(&self, before: Duration, count: u64) -> f64 {
         self.cpu_time().saturating_sub(before).as_secs_f64() * 1e3 / count as f64
+    }
+
+    /// Waits until the node uses hardly any CPU time.
+    pub async fn wait_until_quiet(&self, timeout: Duration) -> Result<()> {
+        let deadline = Instant::now() + timeout;
+        loop {
+            let before = self.cpu_time();
+            tokio::time::sleep(QUIET_PERIOD).await;
+            if self.cpu_time().saturating_sub(before) < QUIET_PERIOD / 10 {
+                return Ok(());
+            }
+            ensure!(Instant::now() < deadline, "the node is still busy after {timeout:?}");
+        }
     }
 
     /// Returns the resident memory in MB (10⁶ bytes).

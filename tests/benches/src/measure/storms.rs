@@ -32,7 +32,6 @@ const MIN_MANY_KEYS_RATE_PERCENT: f64 = 80.0;
 
 const WEBHOOK: &str = "/api/v1/webhooks/alerts";
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-const QUIET_PERIOD: Duration = Duration::from_secs(1);
 const DECISION_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Cost of events, from the first request until all are decided and their executions have completed.
@@ -74,7 +73,7 @@ pub async fn run(bench: &Bench) -> Result<()> {
 
 /// Measures the node with many keys and a new one with few in turns, so that changes of the machine's speed affect both.
 async fn compare_with_few_keys(bench: &Bench, server: &Server, client: &mut Client) -> Result<()> {
-    wait_until_quiet(server).await?;
+    server.wait_until_quiet(DECISION_TIMEOUT).await?;
     let data = tempfile::tempdir_in(bench.data.path())?;
     let other = Bench { bin_dir: bench.bin_dir.clone(), data, limits: bench.limits };
     let (other_server, mut other_client) = other.start().await?;
@@ -104,7 +103,8 @@ pub(super) const fn describe(is_met: bool) -> &'static str {
 
 /// Sends events with one alert each for these hosts. Afterwards, all hosts up to the last one must have had an alert.
 async fn measure(server: &Server, client: &mut Client, events: usize, hosts: Range<usize>) -> Result<Cost> {
-    wait_until_quiet(server).await?;
+    // Keys are updated after their executions have completed, and that backlog isn't a cost of the next events.
+    server.wait_until_quiet(DECISION_TIMEOUT).await?;
     let (begin, cpu_before) = (Instant::now(), server.cpu_time());
     let (first, count) = (hosts.start, hosts.len());
     concurrently(std::slice::from_ref(&client.access), CLIENTS, |number, mut client| async move {
@@ -133,20 +133,6 @@ async fn wait_until_idle(client: &mut Client, executions: usize) -> Result<()> {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     wait_for(client, "core.noop", executions as u64, POLL_INTERVAL).await
-}
-
-/// Waits until the node uses hardly any CPU time. Keys are updated after their executions have completed, and that backlog
-/// isn't a cost of the next events.
-async fn wait_until_quiet(server: &Server) -> Result<()> {
-    let deadline = Instant::now() + DECISION_TIMEOUT;
-    loop {
-        let before = server.cpu_time();
-        tokio::time::sleep(QUIET_PERIOD).await;
-        if server.cpu_time().saturating_sub(before) < QUIET_PERIOD / 10 {
-            return Ok(());
-        }
-        ensure!(Instant::now() < deadline, "the node is still busy after {DECISION_TIMEOUT:?}");
-    }
 }
 
 /// Returns a body like Alertmanager's, with an alert for each host.

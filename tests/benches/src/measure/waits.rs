@@ -15,6 +15,7 @@ const WORKFLOWS: u64 = 100_000;
 /// Number of workflows that are requested before the node has to catch up.
 const BATCH: u64 = 1_000;
 const BATCH_TIMEOUT: Duration = Duration::from_secs(600);
+const CHECK_TIMEOUT: Duration = Duration::from_secs(1_800);
 /// Longer than the engine caches an idle workflow.
 const SETTLING_TIME: Duration = Duration::from_secs(75);
 const IDLE_TIME: Duration = Duration::from_secs(60);
@@ -24,21 +25,29 @@ pub async fn run(bench: &Bench) -> Result<()> {
     crate::packs::write_flows(&bench.packs())?;
     let (server, mut client) = bench.start().await?;
     super::register(&mut client, "flows").await?;
-    let (idle_mb, idle_percent) = idle_cost(&server).await;
-    println!("idle node: {idle_mb:.1} MB resident, {idle_percent:.2} % of a core");
+    let idle = idle_cost(&server).await;
+    println!("idle node: {:.1} MB resident, {:.2} % of a core", idle.resident_mb, idle.cpu_percent);
     let report = async |server: &Server, when: &str| {
         sleep(SETTLING_TIME).await;
-        let (mb, percent) = idle_cost(server).await;
-        let (mb, percent) = (mb - idle_mb, percent - idle_percent);
-        println!("{count} waiting workflows, {when}: {mb:+.1} MB (target: 50), {percent:+.2} % of a core (target: 1)");
+        let cost = idle_cost(server).await;
+        println!(
+            "{count} waiting workflows, {when}: {:+.1} MB (target: 50), {:+.2} % of a core (target: 1); {:+.1} MB \
+             without program pages",
+            cost.resident_mb - idle.resident_mb,
+            cost.cpu_percent - idle.cpu_percent,
+            cost.anonymous_mb - idle.anonymous_mb,
+        );
     };
     // The node has closed the idle connection.
     start_workflows(Client::connect(&client.access).await?, count).await?;
     report(&server, "after their start").await;
     drop(server);
     let (server, client) = bench.start().await?;
-    // A node that starts checks each workflow once.
-    sleep(Duration::from_millis(count)).await;
+    // A node that starts checks each workflow once. It could be quiet before that check has begun.
+    sleep(SETTLING_TIME).await;
+    server.wait_until_quiet(CHECK_TIMEOUT).await?;
+    let check_seconds = server.cpu_time().as_secs_f64();
+    println!("{count} waiting workflows, the check after a restart: {check_seconds:.0} s of the node's CPU time");
     report(&server, "after a restart").await;
 
     let (mut client, begin) = (Client::connect(&client.access).await?, Instant::now());
@@ -62,9 +71,20 @@ async fn start_workflows(mut client: Client, count: u64) -> Result<()> {
     Ok(())
 }
 
-/// Returns the resident memory in MB, and the processor time in percent of a core.
-async fn idle_cost(server: &Server) -> (f64, f64) {
+struct IdleCost {
+    resident_mb: f64,
+    /// Unlike the resident memory, it doesn't shrink when the kernel drops unused pages of the program.
+    anonymous_mb: f64,
+    /// Processor time in percent of a core.
+    cpu_percent: f64,
+}
+
+async fn idle_cost(server: &Server) -> IdleCost {
     let before = server.cpu_time();
     sleep(IDLE_TIME).await;
-    (server.resident_mb(), 100.0 * server.cpu_time().saturating_sub(before).div_duration_f64(IDLE_TIME))
+    IdleCost {
+        resident_mb: server.resident_mb(),
+        anonymous_mb: server.anonymous_mb(),
+        cpu_percent: 100.0 * server.cpu_time().saturating_sub(before).div_duration_f64(IDLE_TIME),
+    }
 }
