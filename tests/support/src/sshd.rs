@@ -125,10 +125,13 @@ impl Sshd {
         );
         std::fs::write(at("config"), config).unwrap();
         let log = std::fs::File::create(at("log")).unwrap();
-        let mut command = match sudoers {
-            None => Command::new(program),
-            Some(sudoers) => with_user(directory.path(), machine, sudoers, program),
-        };
+        // Commands would inherit the signals that the test ignores, such as SIGUSR2 under `perf record`.
+        let mut command = Command::new("env");
+        command.arg("--default-signal");
+        if let Some(sudoers) = sudoers {
+            command.args(["unshare", "--mount", "sh", "-c", &add_user(directory.path(), machine, sudoers), "sh"]);
+        }
+        command.arg(program);
         if machine.is_dropbear {
             output("dropbearkey", &["-t", "ed25519", "-f", &at("dropbear").to_string_lossy()]);
             std::fs::create_dir_all(at("home/.ssh")).unwrap();
@@ -214,8 +217,8 @@ impl Sshd {
     }
 }
 
-/// Returns a command that runs the program with its own versions of the system's user files.
-fn with_user(directory: &Path, machine: Machine<'_>, sudoers: &str, program: &str) -> Command {
+/// Returns a script that mounts other versions of the system's user files, and then runs its arguments.
+fn add_user(directory: &Path, machine: Machine<'_>, sudoers: &str) -> String {
     std::fs::set_permissions(directory, PermissionsExt::from_mode(0o755)).unwrap();
     let hash = output("openssl", &["passwd", "-6", PASSWORD]);
     let (mut script, shell) = (format!("set -e\n{}\n", machine.mounts), machine.login_shell);
@@ -234,10 +237,7 @@ fn with_user(directory: &Path, machine: Machine<'_>, sudoers: &str, program: &st
         std::fs::set_permissions(&file, PermissionsExt::from_mode(mode)).unwrap();
         script.push_str(&format!("mount --bind '{}' {original}\n", file.display()));
     }
-    script.push_str("exec \"$@\"\n");
-    let mut command = Command::new("unshare");
-    command.args(["--mount", "sh", "-c", &script, "sh", program]);
-    command
+    script + "exec \"$@\"\n"
 }
 
 impl Drop for Sshd {
