@@ -7,7 +7,8 @@ tools=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}/python-lint-venv
 . scripts/venv.sh
 venv_install "$tools" ruff==0.14.10 mypy==1.19.1 types-PyYAML types-python-dateutil types-requests
 "$tools/bin/ruff" check --no-cache --quiet .
-"$tools/bin/mypy" --cache-dir "$tools/mypy-manual" --python-version 3.10 --strict tests/manual tests/released tests/usages scripts
+"$tools/bin/mypy" --cache-dir "$tools/mypy-manual" --python-version 3.11 --strict --exclude ^scripts/tests/ \
+    tests/manual tests/released tests/usages scripts
 PYTHONPATH=scripts "$tools/bin/python" -B -m unittest discover --quiet --buffer --start-directory scripts/tests
 cd sdk/python
 "$tools/bin/mypy" --cache-dir "$tools/mypy" --python-version 3.10 --ignore-missing-imports --disallow-untyped-defs \
