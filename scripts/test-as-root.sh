@@ -4,6 +4,12 @@ set -euo pipefail
 if [ "$(id -u)" != 0 ]; then
     exec sudo --preserve-env env PATH="$PATH" HOME="$HOME" "$0" "$@"
 fi
+# shellcheck source=scripts/processes.sh
+. scripts/processes.sh
+export USERS_TEST_RUN=${USERS_TEST_RUN:-$OWNER_OF_TEST_PROCESSES}
+own_processes "$0" "$@"
+# The user's run can't kill root's processes.
+{ tail --pid="$USERS_TEST_RUN" --follow /dev/null && kill $$; } &
 # The user couldn't remove root's files from the run's temporary directory.
 unset TMPDIR
 # PostgreSQL gives up root's privileges, and then can't enter the user's home.
@@ -13,7 +19,8 @@ mkdir "$work/.cache"
 ln -s "$HOME/.cache/squall" "$work/.cache/squall"
 owner=$SUDO_UID:$SUDO_GID
 clean_up() {
-    "$CARGO_TARGET_DIR/debug/servers" down --dir "$work"
+    end_processes
+    remove_test_data "$work/servers" "$work"
     chown -hR --from=0 "$owner" target "$CARGO_TARGET_DIR"
 }
 trap clean_up EXIT

@@ -17,6 +17,9 @@ cd "$(dirname "$0")/.."
 . scripts/last-release.sh
 # shellcheck source=scripts/venv.sh
 . scripts/venv.sh
+# shellcheck source=scripts/processes.sh
+. scripts/processes.sh
+own_processes scripts/test-released.sh "$@"
 
 programs=${SQUALL_TEST_BIN_DIR:-$CARGO_TARGET_DIR/debug}
 results=$PWD/target/results/released
@@ -57,7 +60,7 @@ part_sdk() {
     cp -r "$tree/sdk/python/tests" "$work/sdk/python"
     if $is_quick; then
         read -ra same <<<"$(unchanged sdk-files)"
-        echo "Leaving out ${#same[@]} unchanged files of tests, which \`make test-ci\` runs."
+        echo "Leaving out ${#same[@]} unchanged files of tests, which \`.ci/run\` runs."
         export PYTEST_ADDOPTS=${same[*]/#/--ignore=tests/}
     fi
     SQUALL_TEST_RESULTS=$results/sdk judge sdk 1 "$work/scripts/test-sdk.sh"
@@ -148,7 +151,7 @@ for part in "$@"; do
     fi
     rm -rf "${results:?}/$part"
     if $is_quick && unchanged "$part"; then
-        outcomes+=("$part not run: its tests are unchanged since $release, and \`make test-ci\` runs them")
+        outcomes+=("$part not run: its tests are unchanged since $release, and \`.ci/run\` runs them")
         continue
     fi
     echo "== $part of $release"

@@ -14,6 +14,9 @@ cd "$(dirname "$0")/.."
 . scripts/node.sh
 # shellcheck source=scripts/resume.sh
 . scripts/resume.sh
+# shellcheck source=scripts/processes.sh
+. scripts/processes.sh
+own_processes scripts/test.sh "$@"
 
 # The Rust tests of each part. `main` has all that no long part has, so none is left out.
 declare -A filters=(
@@ -57,7 +60,7 @@ wants() { [[ " $parts " =~ \ ($1)\  ]]; }
 
 open_results "$results" "$filter"
 export SQUALL_TEST_RESULTS=$results
-# Everything below this directory is ended, so it differs from that of a fault lab that runs meanwhile.
+# This directory is removed in the end, so it differs from that of a fault lab that runs meanwhile.
 servers=$PWD/target/tested
 temporary=${TMPDIR:-/tmp}
 # Servers and nodes sync all the time, so the data of the Rust tests stays in memory if 12 GiB are free there. Tests kill
@@ -157,11 +160,8 @@ finish_lint() {
 }
 
 clean_up() {
-    if [ -n "${lint_session:-}" ]; then kill -- "-$lint_session" 2>/dev/null || true; fi
-    if [ -n "${sudo_keeper:-}" ]; then kill "$sudo_keeper" 2>/dev/null || true; fi
-    if [ -d "$servers" ] && wants only; then cargo build --quiet --workspace --locked --bin servers --test replace || true; fi
-    if [ -d "$servers" ]; then "$CARGO_TARGET_DIR/debug/servers" down --dir "$servers"; fi
-    rm -rf "$files" || true
+    end_processes
+    remove_test_data "$servers" "$files"
 }
 
 script_tests() {

@@ -167,6 +167,8 @@ impl TestCluster {
     fn prepare(options: TestClusterOptions) -> Result<Self> {
         let dir = servers::private_dir("lab")?;
         let network = Network::new(options.nodes)?;
+        // Lets `scripts/test.sh` remove the network of a test that was killed.
+        fs::write(dir.join("network"), format!("{}\n", network.prefix))?;
         let address = network.servers();
         let ((mongo, shards), rabbit, postgres, redis, zookeeper) = std::thread::scope(|scope| -> Result<_> {
             let mongo = scope.spawn(|| {

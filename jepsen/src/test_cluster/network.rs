@@ -14,7 +14,7 @@ use crate::link::{Link, ip};
 /// The network. Dropping it removes it and everything that runs in it.
 pub struct Network {
     /// Prefix of the names of all interfaces and namespaces of this network.
-    prefix: String,
+    pub(super) prefix: String,
     /// `10.a.b`.
     net: String,
     nodes: usize,
