@@ -11,7 +11,7 @@ own_processes "$0" "$@"
 # The user's run can't kill root's processes.
 { tail --pid="$USERS_TEST_RUN" --follow /dev/null && kill $$; } &
 # The user couldn't remove root's files from the run's temporary directory.
-unset TMPDIR
+unset TMPDIR SQUALL_TEST_PREPARED_DIR
 # PostgreSQL gives up root's privileges, and then can't enter the user's home.
 work=$(mktemp -d)
 chmod 755 "$work"

@@ -180,6 +180,8 @@ script_tests() {
 tests() {
     # Short, because it has sockets, and open to the other users as whom actions run.
     files=$(mktemp -d -p "$temporary" squall.XXX) && chmod 1777 "$files"
+    # With full sizes, each node makes its own store.
+    [ "${SQUALL_TEST_FULL:-}" = 1 ] || export SQUALL_TEST_PREPARED_DIR=$files/prepared
     trap clean_up EXIT
     trap 'echo "Interrupted. To continue, repeat the command with RESUME=1." >&2; exit 130' INT
     keep_sudo

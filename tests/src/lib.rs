@@ -16,6 +16,7 @@ pub mod file_server;
 mod node;
 pub mod npm;
 pub mod oversized;
+mod prepared;
 pub mod recorded;
 pub mod repo;
 pub mod rollout;

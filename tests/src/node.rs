@@ -62,8 +62,21 @@ impl Node {
         Ok(node)
     }
 
-    /// Starts a node on an existing directory.
+    /// Like [`Self::start_with`], but the node creates its store itself.
+    pub async fn start_from_scratch(options: NodeOptions) -> Result<Self> {
+        let temporary = tempfile::tempdir()?;
+        let mut node = Self::start_unprepared(temporary.path(), options).await?;
+        node._temporary = Some(temporary);
+        Ok(node)
+    }
+
+    /// Starts a node on an existing directory. An empty one first gets a store with the system packs, which saves time.
     pub async fn start_in(data_dir: &Path, options: NodeOptions) -> Result<Self> {
+        crate::prepared::fill(data_dir, &options).await?;
+        Self::start_unprepared(data_dir, options).await
+    }
+
+    pub(crate) async fn start_unprepared(data_dir: &Path, options: NodeOptions) -> Result<Self> {
         let mut node =
             Self { data_dir: data_dir.to_owned(), base: String::new(), options, child: None, _temporary: None };
         node.restart().await?;

@@ -57,7 +57,7 @@ fn configuration_errors_name_the_key_and_the_nearest() -> Result<()> {
 async fn without_login_other_sites_cannot_use_the_node() -> Result<()> {
     let env = [("SQUALL_AUTH__ENABLE", "false"), ("SQUALL_API__ALLOW_HOST", r#"["squall.example"]"#)];
     let env = env.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
-    let node = Node::start_with(NodeOptions { env }).await?;
+    let node = Node::start_from_scratch(NodeOptions { env }).await?;
     let api = Api::anonymous(&node.base);
     let id = api.run("core.noop", json!({})).await?;
     assert_eq!(api.finished(&id, TEST_TIMEOUT).await["status"], "succeeded");
@@ -167,7 +167,7 @@ async fn a_ready_node_has_written_its_addresses() -> Result<()> {
 /// Databases contain tokens and workflow data in clear text.
 #[tokio::test(flavor = "multi_thread")]
 async fn databases_are_their_owners_alone() -> Result<()> {
-    let mut node = Node::start().await?;
+    let mut node = Node::start_from_scratch(NodeOptions::default()).await?;
     let mut databases = 0;
     for start in 0..2 {
         for entry in std::fs::read_dir(&node.data_dir)? {
@@ -235,7 +235,7 @@ async fn a_server_by_configuration_listens_where_it_says() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_data_directory_and_a_port_have_one_node() -> Result<()> {
-    let node = Node::start().await?;
+    let node = Node::start_from_scratch(NodeOptions::default()).await?;
     let data = node.data_dir.to_string_lossy().into_owned();
     let output = squall(&["dev", "--listen", "127.0.0.1:0", "--data-dir", &data], &[])?;
     assert!(!output.status.success());
@@ -252,7 +252,7 @@ async fn a_data_directory_and_a_port_have_one_node() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_start_makes_a_password_and_keeps_it() -> Result<()> {
     let options = NodeOptions { env: vec![("SQUALL_ADMIN_PASSWORD".to_owned(), String::new())] };
-    let mut node = Node::start_with(options).await?;
+    let mut node = Node::start_from_scratch(options).await?;
     let file = node.data_dir.join("admin-password");
     assert_eq!(file.metadata()?.permissions().mode() & 0o777, 0o600);
     let password = std::fs::read_to_string(&file)?.trim().to_owned();
@@ -266,7 +266,7 @@ async fn the_first_start_makes_a_password_and_keeps_it() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stop_drains_and_the_next_start_finds_everything() -> Result<()> {
-    let mut node = Node::start().await?;
+    let mut node = Node::start_from_scratch(NodeOptions::default()).await?;
     let mut api = node.admin().await?;
     let rule = json!({
         "name": "kept", "pack": "default", "enabled": true,
@@ -307,7 +307,7 @@ async fn a_stop_drains_and_the_next_start_finds_everything() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn executions_of_killed_node_are_settled_at_restart() -> Result<()> {
-    let mut node = Node::start().await?;
+    let mut node = Node::start_from_scratch(NodeOptions::default()).await?;
     let mut api = node.admin().await?;
     let id = api.run("core.local", json!({"cmd": "sleep 60"})).await?;
     eventually("it runs", TEST_TIMEOUT, || async {
@@ -326,7 +326,7 @@ async fn executions_of_killed_node_are_settled_at_restart() -> Result<()> {
 /// This happens after a restore of only the databases, or if the log was damaged.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_group_takes_over_the_store_of_a_lost_one() -> Result<()> {
-    let mut node = Node::start().await?;
+    let mut node = Node::start_from_scratch(NodeOptions::default()).await?;
     let mut api = node.admin().await?;
     let rule = json!({
         "name": "often", "pack": "default", "enabled": true,
@@ -365,5 +365,33 @@ async fn a_new_group_takes_over_the_store_of_a_lost_one() -> Result<()> {
         fired(&api).await.filter(|last| Some(last) != before.as_ref())
     })
     .await;
+    Ok(())
+}
+
+/// Most tests start their node on a prepared store, so it must not differ from one that the node has made.
+#[tokio::test]
+async fn a_prepared_store_has_what_a_first_start_registers() -> Result<()> {
+    let (prepared, own) = (Node::start().await?, Node::start_from_scratch(NodeOptions::default()).await?);
+    let has_registered = |node: &Node| node.log().contains("registering the system packs");
+    assert!(has_registered(&own));
+    assert_eq!(has_registered(&prepared), std::env::var_os("SQUALL_TEST_PREPARED_DIR").is_none());
+    let documents = |node: &Node| -> Result<Vec<String>> {
+        let store = rusqlite::Connection::open(node.data_dir.join("squall.db"))?;
+        let texts = |query: &str| -> rusqlite::Result<Vec<String>> {
+            store.prepare(query)?.query_map([], |row| row.get(0))?.collect()
+        };
+        let mut documents = Vec::new();
+        // The documents of these tables are about the running node.
+        let others = "'garbage_clocks', 'node_reports'";
+        let tables =
+            format!("FROM sqlite_schema WHERE type = 'table' AND sql LIKE '%body TEXT%' AND name NOT IN ({others})");
+        for table in texts(&format!("SELECT name {tables} ORDER BY name"))? {
+            let bodies = texts(&format!("SELECT json_remove(body, '$.id', '$.created_at') FROM {table} ORDER BY 1"))?;
+            documents.extend(bodies.iter().map(|body| body.replace(&*node.data_dir.to_string_lossy(), "DATA")));
+        }
+        Ok(documents)
+    };
+    assert!(documents(&own)?.len() > 100);
+    assert_eq!(documents(&prepared)?, documents(&own)?);
     Ok(())
 }
