@@ -109,15 +109,16 @@ async fn open_alerts_are_exactly_the_failing_keys() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn outage_of_300_jobs_is_at_most_ten_mails() -> Result<()> {
+async fn outage_of_many_jobs_is_at_most_ten_mails() -> Result<()> {
     let Some(smtp) = SmtpServer::start().await? else { return Ok(()) };
     let bed = start("mail", smtp.route("ops@example.test")).await?;
+    let jobs = e2e::quick_or_full(110, 300);
     for (cmd, headline) in [("false", "Failed"), ("true", "Recovered")] {
-        fire(&bed, (0..300).map(|key| (key, cmd))).await?;
+        fire(&bed, (0..jobs).map(|key| (key, cmd))).await?;
         eventually(headline, TIMEOUT * 2, || async {
             let mails = smtp.mails().into_iter().filter(|mail| mail.subject.starts_with(headline));
             let text = String::from_iter(mails.map(|mail| mail.subject + &mail.text));
-            (0..300).all(|key| text.contains(&format!("ops.fix ({key})"))).then_some(())
+            (0..jobs).all(|key| text.contains(&format!("ops.fix ({key})"))).then_some(())
         })
         .await;
     }

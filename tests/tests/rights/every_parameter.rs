@@ -10,7 +10,7 @@ use model::runner::{Capabilities, Place, Program};
 use model::schema::effective_parameters;
 use model::{Action, Object, RunnerType};
 use serde_json::{Value, json};
-use test_support::TEST_TIMEOUT;
+use test_support::{TEST_TIMEOUT, quick_or_full};
 
 use super::{Site, assert_has, one_task};
 
@@ -28,12 +28,18 @@ case $0 in *sendmail) if grep -q 'filename="secret"'; then : >ALARM; fi ;; esac
 const WARNINGS: [&str; 4] =
     ["run any command.", "choose the code that runs.", "choose any host.", "choose where it connects."];
 
+/// Returns the number of values of which one is tried. It is no multiple of 3, so that the kinds of value take turns.
+fn sampling_interval() -> usize {
+    quick_or_full(2, 1)
+}
+
 struct Walk {
     site: Site,
     programs: tempfile::TempDir,
     /// Valid values of parameters, by name.
     usual: Value,
     findings: Vec<String>,
+    values: usize,
     runs: usize,
 }
 
@@ -58,7 +64,7 @@ impl Walk {
             "url": site.node.base, "cmd": "dig {{ first }} \"{{ named }}\"", "cwd": site.path(""), "dir": site.path(""),
             "playbook": site.path("site.yml"), "max_pause": 0, "retries": 1, "sleep_delay": 0, "pids": [1], "packs": ["absent"],
         });
-        Ok(Some(Self { site, programs, usual, findings: Vec::new(), runs: 0 }))
+        Ok(Some(Self { site, programs, usual, findings: Vec::new(), values: 0, runs: 0 }))
     }
 
     /// Writes an action that declares each parameter of a runner, and passes its own in each way.
@@ -133,6 +139,10 @@ impl Walk {
             }
             let is_declared = action.parameters.contains_key(name);
             for value in self.hostile_values(schema).into_iter().take(if is_declared { usize::MAX } else { 1 }) {
+                self.values += 1;
+                if !self.values.is_multiple_of(sampling_interval()) {
+                    continue;
+                }
                 let mut given = valid.clone();
                 given.insert(name.clone(), value.clone());
                 // A share can't name the hosts of these actions, so a workflow does.
@@ -198,6 +208,6 @@ async fn no_value_becomes_code_an_option_or_a_file_of_the_node() -> Result<()> {
         walk.try_action(action, runner).await?;
     }
     assert!(walk.findings.is_empty(), "{:#?}", walk.findings);
-    assert!(walk.runs > 300, "only {} requests were admitted", walk.runs);
+    assert!(walk.runs > 300 / sampling_interval(), "only {} requests were admitted", walk.runs);
     Ok(())
 }

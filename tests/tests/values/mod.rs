@@ -24,7 +24,8 @@ use pack::{Edition, Language};
 use source::Source;
 use trip::{Expectation, Trip};
 
-/// Returns a trip from each source in each edition, and one for each exception.
+/// Returns a trip from each source in each edition, and one for each exception. Without an edition, a quick run
+/// has only some of the sources.
 fn plan_trips(random: &mut StdRng) -> Vec<Trip> {
     let samples = samples::generate(random);
     let mut trips = Vec::new();
@@ -39,8 +40,10 @@ fn plan_trips(random: &mut StdRng) -> Vec<Trip> {
             expectation,
         });
     };
-    for (edition, destinations) in [(Edition::Second, Destination::ALL), (Edition::Unset, Destination::NESTED)] {
-        for &source in Source::ALL {
+    let editions =
+        [(Edition::Second, Destination::ALL, 1), (Edition::Unset, Destination::NESTED, e2e::quick_or_full(3, 1))];
+    for (edition, destinations, step) in editions {
+        for &source in Source::ALL.iter().step_by(step) {
             let is_kept = |value: &&Value| source.can_send(value) && !exceptions::converts_from(source, edition, value);
             let values = samples.iter().filter(is_kept).cloned().collect();
             add(source, edition, destinations, values, Expectation::Unchanged);

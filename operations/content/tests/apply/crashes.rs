@@ -5,6 +5,7 @@ use std::path::Path;
 use content::install::{edit, history, install, mounted, uninstall};
 use content::{InstallRequest, RegisterOptions};
 use model::{PackDeployment, PackRemoval, PendingRegistration};
+use test_support::quick_or_full;
 
 use super::*;
 
@@ -147,10 +148,15 @@ impl Node {
 
 #[tokio::test]
 async fn every_change_is_all_or_nothing_after_a_fault_at_any_step() {
-    for fault in [Fault::CrashBefore, Fault::CrashAfter, Fault::Error, Fault::LostResponse] {
+    let ways = [Way::Apply, Way::Install, Way::RollBack, Way::Edit, Way::Register, Way::Mount, Way::Remove];
+    for (index, fault) in
+        [Fault::CrashBefore, Fault::CrashAfter, Fault::Error, Fault::LostResponse].into_iter().enumerate()
+    {
         let node = Node::in_use().await;
         node.store.0.fault.set(fault).unwrap();
-        for way in [Way::Apply, Way::Install, Way::RollBack, Way::Edit, Way::Register, Way::Mount, Way::Remove] {
+        // In a quick run, each way meets one of the crashes and one of the errors.
+        let step = quick_or_full(2, 1);
+        for way in ways.into_iter().skip(index % step).step_by(step) {
             let mut states = Vec::new();
             for number in [1, 2] {
                 assert!(node.attempt(way, number, -1).await.0, "{way:?}");
