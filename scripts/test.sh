@@ -222,4 +222,6 @@ tests() {
 claim_target_directory
 if wants lint && ! needs_servers; then lint; fi
 if [ "$parts" != lint ]; then tests; fi
-python3 scripts/test_report.py "$results" ${no_skips:+--no-skips}
+report=(python3 scripts/test_report.py "$results" ${no_skips:+--no-skips})
+if [ "${*:-main}" = main ]; then report+=(--name-costly-tests); fi
+"${report[@]}"

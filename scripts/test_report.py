@@ -22,6 +22,8 @@ from xml.etree import ElementTree
 
 SLOWEST = 10
 COSTLIEST_MODULES = 20
+# For each test of `make test`.
+MAX_CPU_SECONDS = 10
 # A plain clone lacks this prerequisite. Tests report it only if `reference::folder` finds no directory of recordings.
 RECORDINGS = "recordings of StackStorm"
 
@@ -83,16 +85,29 @@ def section(title: str, lines: list[str]) -> None:
         print(f"\n== {title}", *lines, sep="\n")
 
 
-def report_cpu(directory: Path) -> None:
-    """Prints the top-level test modules that took the most CPU time, and lists all of them in a file."""
-    modules: dict[str, list[float]] = defaultdict(list)
+def read_cpu(directory: Path) -> dict[str, float]:
+    """Returns the seconds of CPU time of each Rust test's last run."""
+    seconds = {}
     for row in rows(directory / "cpu.tsv"):
         try:
             suite, test, user, system, *_ = row
-            seconds = float(user) + float(system)
+            seconds[f"{suite} {test}"] = float(user) + float(system)
         except ValueError:
             print(f"cpu.tsv: ignoring the malformed row {row}", file=sys.stderr)
-            continue
+    return seconds
+
+
+def report_costly_tests(cpu: dict[str, float]) -> None:
+    costly = sorted(((seconds, name) for name, seconds in cpu.items() if seconds > MAX_CPU_SECONDS), reverse=True)
+    title = f"Tests with more than {MAX_CPU_SECONDS} s of CPU time: make them smaller, or move them to a long suite"
+    section(title, [f"{seconds:6.1f} s  {name}" for seconds, name in costly])
+
+
+def report_modules(directory: Path, cpu: dict[str, float]) -> None:
+    """Prints the top-level test modules that took the most CPU time, and lists all of them in a file."""
+    modules: dict[str, list[float]] = defaultdict(list)
+    for name, seconds in cpu.items():
+        suite, _, test = name.partition(" ")
         module, separator, _name = test.partition("::")
         modules[f"{suite} {module}" if separator else suite].append(seconds)
     if not modules:
@@ -105,11 +120,14 @@ def report_cpu(directory: Path) -> None:
     section(f"CPU time of test modules: {total:.0f} s in total, all listed in {listing}", lines[:COSTLIEST_MODULES])
 
 
-def report(directory: Path, allows_skips: bool) -> bool:
+def report(directory: Path, allows_skips: bool, names_costly_tests: bool = False) -> bool:
     """Prints the report, and returns `True` if the run succeeded."""
     steps, results = rows(directory / "steps.tsv"), read(directory)
     section("Steps", [f"{seconds:>6} s  {name}" for name, _, seconds in steps])
-    report_cpu(directory)
+    cpu = read_cpu(directory)
+    report_modules(directory, cpu)
+    if names_costly_tests:
+        report_costly_tests(cpu)
     ran = [(result.seconds, name) for name, result in results.items() if result.outcome != Outcome.SKIPPED]
     section("Slowest tests", [f"{seconds:6.1f} s  {name}" for seconds, name in sorted(ran, reverse=True)[:SLOWEST]])
 
@@ -143,5 +161,6 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("directory", type=Path)
     parser.add_argument("--no-skips", action="store_true", help="fail if a test was skipped, except for lack of recordings")
+    parser.add_argument("--name-costly-tests", action="store_true", help="name the tests that cost too much for `make test`")
     arguments = parser.parse_args()
-    sys.exit(0 if report(arguments.directory, not arguments.no_skips) else 1)
+    sys.exit(0 if report(arguments.directory, not arguments.no_skips, arguments.name_costly_tests) else 1)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import io
 import unittest
+from contextlib import redirect_stdout
 
 from test_report import RECORDINGS, report
 from trees import directory
@@ -31,3 +33,11 @@ class ReportTest(unittest.TestCase):
             self.assertTrue(report(results, allows_skips=False))
             lines = (results / "cpu-by-module.txt").read_text().splitlines()
             self.assertEqual(lines, ["   4.5 s    2 tests  e2e rules", "   3.0 s    1 tests  e2e"])
+
+    def test_costly_tests_are_named_on_request(self) -> None:
+        rows = "e2e\trules::cheap\t9\t1\ne2e\trules::costly\t9\t1.5\n"
+        for is_requested in [True, False]:
+            with directory({"cpu.tsv": rows}) as results, redirect_stdout(io.StringIO()) as output:
+                self.assertTrue(report(results, allows_skips=False, names_costly_tests=is_requested))
+            self.assertEqual("10.5 s  e2e rules::costly" in output.getvalue(), is_requested)
+            self.assertNotIn("rules::cheap", output.getvalue())
