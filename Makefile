@@ -25,6 +25,9 @@ SERVERS ?=
 # Parts of the names of the Rust tests that `make test` builds and runs instead of its usual ones.
 ONLY ?=
 
+# Commit whose later changes `make test-changed` tests; by default the branch's upstream, or else HEAD.
+SINCE ?=
+
 # With 1, a test target runs only what its last run hasn't passed, unless a file has changed since.
 export RESUME ?=
 
@@ -41,11 +44,12 @@ HOURS ?= 8
 MINUTES ?= 20
 TARGETS ?=
 
-.PHONY: help deps build dist run compare cluster cluster-down check test test-long test-faults test-operators test-browser test-slow
+.PHONY: help deps build dist run compare cluster cluster-down check test test-changed
+.PHONY: test-long test-cases test-faults test-operators test-browser test-slow
 .PHONY: test-released test-released-quick test-hosts test-ci test-all test-crates test-dist release
 .PHONY: safeguards test-versions test-shards test-cgroups test-kubernetes differential fuzz jepsen-quick jepsen soak bench lint fix web-types
 
-EVERYDAY := run build check test fix test-ci
+EVERYDAY := run build check test test-changed fix
 describe = sed -n 's/^\($(1)\):.*\#\# \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 28
 
 help: ## Show this list
@@ -92,11 +96,16 @@ check: ## Run the lints and the unit tests
 	@scripts/deps.sh test
 	@scripts/test.sh lint unit
 
-test: ## Test every part: units, real servers, a node, a cluster and a browser (ONLY=NAME for some tests)
+test: ## Test units, real servers, and each subject's main path with a node, hosts, a cluster and a browser (ONLY=NAME)
 	@scripts/deps.sh test
 	@scripts/test.sh $(if $(ONLY),only $(ONLY),main)
 
-test-ci: ## Run the lints, `make test`, a short round of faults and the manual's examples
+test-changed: ## Test what your changes can have broken, also in the long suites (SINCE=COMMIT)
+	@scripts/deps.sh lint
+	@scripts/deps.sh test
+	@scripts/test.sh changed $(SINCE)
+
+test-ci: ## Run what CI adds to `make test`: the lints, `make test-cases`, a short round of faults and the manual's examples
 	@scripts/deps.sh lint
 	@scripts/deps.sh test
 	@scripts/test.sh ci
@@ -106,15 +115,16 @@ test-all: ## Run the lints, `make test`, the long suites and the quick check aga
 	@scripts/deps.sh test
 	@status=0; scripts/test.sh all || status=1; scripts/test-released.sh quick || status=1; exit $$status
 
-test-long: ## Run the following four suites, side by side
+test-long: ## Run the following five suites, side by side
 	@scripts/deps.sh test
-	@scripts/test.sh faults operators browser slow
+	@scripts/test.sh cases faults operators browser slow
 
+test-cases: ## Test each subject beyond its main path
 test-faults: ## Crash and disconnect nodes and servers
 test-operators: ## Operate clusters: members, packs, pools, backups and restores
 test-browser: ## Test the pages of the web UI beyond its main path
 test-slow: ## Test large and random inputs, all versions of Python, and the manual
-test-faults test-operators test-browser test-slow:
+test-cases test-faults test-operators test-browser test-slow:
 	@scripts/deps.sh test
 	@scripts/test.sh $(@:test-%=%)
 

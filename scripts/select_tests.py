@@ -1,4 +1,4 @@
-"""Builds only the programs that have tests with certain names.
+"""Chooses and builds test programs for scripts/test.sh.
 
 A program can list its tests only once it is built, so the names are searched in the sources. That may select a program
 too many, but none too few: `check` compares the search with the programs' own lists in each `make test`.
@@ -8,83 +8,25 @@ from __future__ import annotations
 
 import argparse
 import json
-import re
 import subprocess
 import sys
-from dataclasses import dataclass
-from pathlib import Path
 
-MODULE = re.compile(r"\bmod (\w+)")
-PATH = re.compile(r'#\[path = "(.+?)"')
-TEST = re.compile(r"#\[(?:\w+::)?test\b.*?\bfn (\w+)", re.DOTALL)
-MACRO_DEFINITION = re.compile(r"^macro_rules! (\w+) \{.*?^\}", re.DOTALL | re.MULTILINE)
-STARTS_PROGRAM = re.compile(r'\be2e::|\bbinary\("')
-WORD = re.compile(r"\w+")
+from changed_tests import git_files
+from subjects import TABLE, Module, parse_subjects, table_problems, to_filter
+from workspace import Workspace
 
 
-@dataclass(frozen=True)
-class Target:
-    package: str
-    kind: str
-    name: str
-    # Every word that may be a part of a test's name.
-    words: str
-    starts_programs: bool
-
-    def may_have(self, pattern: str) -> bool:
-        return all(part in self.words for part in WORD.findall(pattern))
-
-
-class Workspace:
-    def __init__(self) -> None:
-        metadata = subprocess.check_output(["cargo", "metadata", "--format-version=1", "--locked", "--no-deps"])
-        packages = json.loads(metadata)["packages"]
-        found = [
-            (package["name"], target, read_sources(Path(target["src_path"])))
-            for package in packages
-            for target in package["targets"]
-            if target["kind"] != ["custom-build"]
-        ]
-        macros: dict[str, str] = {}
-        for definition in (match for *_, code in found for match in MACRO_DEFINITION.finditer(code)):
-            if "test" in definition[0]:
-                macros[definition[1]] = macros.get(definition[1], "") + definition[0]
-        self.targets = [
-            Target(package, target["kind"][0], target["name"], words(code, macros), bool(STARTS_PROGRAM.search(code)))
-            for package, target, code in found
-            if target["test"]
-        ]
-        libraries = {package for package, target, _ in found if target["kind"][0] in ("lib", "proc-macro")}
-        # `--workspace --lib` builds the tests of all libraries. These packages have none, but turn on the same features.
-        self.all_features = [f"--package={package['name']}" for package in packages if package["name"] not in libraries]
-
-
-def read_sources(root: Path) -> str:
-    """Returns the code of a target: its root, and the files of the modules that the root declares."""
-    code = root.read_text()
-    if root.name in ("lib.rs", "main.rs") and "#[path" not in code:
-        texts = {file: file.read_text() for file in root.parent.rglob("*.rs")}
-        elsewhere = [file.parent / path for file, text in texts.items() for path in PATH.findall(text)]
-        return "\n".join([*texts.values(), *(read_sources(file) for file in elsewhere if file.is_file())])
-    names = MODULE.findall(code) + [path.removesuffix(".rs") for path in PATH.findall(code)]
-    places = [root.parent / name.removesuffix("/mod") for name in names]
-    files = [file for place in places for file in [place.with_suffix(".rs"), *place.rglob("*.rs")] if file.is_file()]
-    return "\n".join([code, *(file.read_text() for file in files)])
-
-
-def words(code: str, macros: dict[str, str]) -> str:
-    found = MODULE.findall(code) + TEST.findall(code)
-    for name, definition in macros.items():
-        for call in re.findall(rf"{name}! ?(?:\(.*?\);|\{{.*?\n\}})", code, re.DOTALL):
-            found += WORD.findall(call + definition)
-    return " ".join(set(found))
-
-
-def build(workspace: Workspace, patterns: list[str]) -> None:
-    """Prints nextest's description of the built programs."""
-    selected = [target for target in workspace.targets if any(map(target.may_have, patterns))]
+def find(workspace: Workspace, patterns: list[str]) -> None:
+    """Prints the programs that may have a test whose name contains one of the patterns."""
+    selected = [target.id for target in workspace.targets if any(map(target.may_have, patterns))]
     if not selected:
         sys.exit(f"No test's name contains {' or '.join(patterns)}.")
+    print(*selected)
+
+
+def build(workspace: Workspace, programs: list[str]) -> None:
+    """Prints nextest's description of the built programs."""
+    selected = [target for target in workspace.targets if target.id in programs]
     starts_programs = any(target.starts_programs for target in selected)
     if starts_programs or any(target.package in ("gateway", "squall") for target in selected):
         subprocess.run(["scripts/build-web.sh"], stdout=sys.stderr, check=True)
@@ -112,12 +54,15 @@ def features(selection: list[str]) -> set[str]:
 def check(workspace: Workspace) -> None:
     """Reads nextest's list of all tests from standard input."""
     targets = {(target.package, target.kind, target.name): target for target in workspace.targets}
-    problems = [
-        f"`make test ONLY=…` doesn't find {name} in {suite['binary-id']}."
+    tests = [
+        (targets[suite["package-name"], suite["kind"], suite["binary-name"]], name)
         for suite in json.load(sys.stdin)["rust-suites"].values()
         for name in suite["testcases"]
-        if not targets[suite["package-name"], suite["kind"], suite["binary-name"]].may_have(name)
     ]
+    problems = [f"`make test ONLY=…` doesn't find {name} in {target.id}." for target, name in tests if not target.may_have(name)]
+    modules = [Module(target.package, tuple(name.split("::")) if target.kind == "test" else ()) for target, name in tests]
+    files = git_files("ls-files", "--cached", "--others", "--exclude-standard")
+    problems += table_problems(parse_subjects(TABLE.read_text()), files, modules)
     differences = sorted(features(workspace.all_features) - features(["--workspace"]))
     problems += [f"tests/features/Cargo.toml must turn on more features than these: {line}" for line in differences]
     sys.exit("\n".join(problems) or 0)
@@ -125,13 +70,21 @@ def check(workspace: Workspace) -> None:
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("command", choices=["build", "check"])
-    parser.add_argument("names", nargs="*", help="parts of the names of tests")
+    commands = parser.add_subparsers(dest="command", required=True)
+    commands.add_parser("find", help="print the programs with tests of these names").add_argument("names", nargs="+")
+    commands.add_parser("build", help="build these programs").add_argument("programs", nargs="+")
+    commands.add_parser("check", help="check the search and the table of subjects against all tests")
+    commands.add_parser("main-paths", help="print nextest's filter for the main paths of all subjects")
     arguments = parser.parse_args()
     try:
-        if arguments.command == "build":
-            build(Workspace(), arguments.names)
-        else:
-            check(Workspace())
+        match arguments.command:
+            case "find":
+                find(Workspace(), arguments.names)
+            case "build":
+                build(Workspace(), arguments.programs)
+            case "check":
+                check(Workspace())
+            case "main-paths":
+                print(to_filter(test for subject in parse_subjects(TABLE.read_text()) for test in subject.main))
     except subprocess.CalledProcessError as error:
         sys.exit(error.returncode)

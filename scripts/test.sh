@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Runs parts of the checks, goes on after a failure, and ends with a report. The Makefile has a target for each part.
-#   scripts/test.sh PART...        lint, unit, main, round, rounds, manual, pythons, faults, operators, browser, slow
-#   scripts/test.sh ci             the parts that every change must pass
-#   scripts/test.sh all            all parts, with full sizes
-#   scripts/test.sh only NAME...   the Rust tests whose names contain one of these texts
+#   scripts/test.sh PART...            Rust tests: unit, main, cases, round, rounds, faults, operators, browser, slow
+#                                      others: lint, script-lints, links, web, sdk, pythons, types, chart, manual
+#   scripts/test.sh ci                 the parts that every change must pass besides main
+#   scripts/test.sh all                all parts, with full sizes
+#   scripts/test.sh only NAME...       the Rust tests whose names contain one of these texts
+#   scripts/test.sh changed [COMMIT]   what the work since a commit can have broken
 # With SQUALL_TEST_NO_SKIPS=1, the run fails if a test can't run. The results stay in target/results.
 # With RESUME=1, only what the last run hasn't passed runs, unless a file has changed since.
 set -euo pipefail
@@ -18,9 +20,15 @@ cd "$(dirname "$0")/.."
 . scripts/processes.sh
 own_processes scripts/test.sh "$@"
 
-# The Rust tests of each part. `main` has all that no long part has, so none is left out.
+# The Rust tests of each part. `cases` loses the main paths of tests/subjects.toml, and the tests of the other long parts.
+# `main` has all that no long part has, so none is left out.
 declare -A filters=(
     [unit]='kind(lib) + kind(bin)'
+    [cases]='package(e2e) + package(safeguards)
+        + (package(runners) & kind(test) & test(/^(http::comparison|remote::(logins|proxies|resolution|stopping|unlike_hosts))::/))
+        + (package(content) & kind(test) & test(/^(apply::crashes|system_packs::shell_injection)::/))
+        + (package(scheduler) & kind(test) & test(/^flow_control::(fan_out|rule_that_triggers_itself)/))
+        + test(the_log_stays_bounded_under_load)'
     [round]='package(jepsen) & test(=faults::short_round)'
     [rounds]='package(jepsen) & test(/^faults::/)'
     [faults]='(kind(test) & test(/^(faults|postgres_faults|crash|crash_cluster)::/))
@@ -35,28 +43,37 @@ declare -A filters=(
         + test(waiting_run_names_the_host) + test(host_that_stays_unreachable) + test(a_person_releases_a_host)
         + test(timeout_of_a_step_ends_a_reboot) + test(unoptimized_program_is_packaged) + test(real_powershell::)'
 )
-filters[main]="not ((${filters[faults]}) + (${filters[operators]}) + (${filters[browser]}) + (${filters[slow]}))"
-if [ "${1:-}" = only ] && [ $# -gt 1 ]; then
-    names=("${@:2}")
-    filters[only]="none()$(printf ' + test(%s)' "${names[@]}")"
-    set -- only
-fi
-parts=${*:-main}
+other_long="(${filters[faults]}) + (${filters[operators]}) + (${filters[browser]}) + (${filters[slow]})"
+filters[cases]="(${filters[cases]}) - ($(python3 scripts/select_tests.py main-paths)) - ($other_long)"
+filters[main]="not ($other_long + (${filters[cases]}))"
+
+# Unless `is_selective`, all test programs are built.
+parts=${*:-main} filter='' programs='' is_selective=false
 results=$PWD/target/results/${parts// /-}
 case $parts in
-ci) parts='lint main round manual pythons' ;;
-all) parts='lint main faults operators browser slow' && export SQUALL_TEST_FULL=1 ;;
+ci) parts='lint cases round manual pythons' ;;
+all) parts='lint main cases faults operators browser slow' && export SQUALL_TEST_FULL=1 ;;
+'only '*)
+    parts='' names=("${@:2}") is_selective=true results=$PWD/target/results/only
+    programs=$(python3 scripts/select_tests.py find "${names[@]}")
+    filter="none()$(printf ' + test(%s)' "${names[@]}")"
+    ;;
+changed | 'changed '*)
+    is_selective=true results=$PWD/target/results/changed
+    choice=$(python3 scripts/changed_tests.py "${@:2}")
+    { read -r parts && read -r programs && read -r filter; } <<<"$choice" || true
+    [ -n "$parts$programs" ] || exit 0
+    ;;
 esac
-filter=
+wants() { [[ " $parts " =~ \ ($1)\  ]]; }
 for part in $parts; do
     if [ -n "${filters[$part]:-}" ]; then
-        filter+="${filter:+ + }(${filters[$part]})"
-    elif ! [[ $part =~ ^(lint|manual|pythons)$ ]]; then
-        sed -n '2,8s/^# //p' scripts/test.sh >&2
+        filter+="${filter:+ + }(${filters[$part]})" is_selective=false
+    elif ! [[ $part =~ ^(lint|script-lints|links|web|sdk|pythons|types|chart|manual)$ ]]; then
+        sed -n '2,10s/^# //p' scripts/test.sh >&2
         exit 2
     fi
 done
-wants() { [[ " $parts " =~ \ ($1)\  ]]; }
 
 open_results "$results" "$filter"
 export SQUALL_TEST_RESULTS=$results
@@ -93,12 +110,16 @@ step() {
 
 web() (cd web && install_modules && npm run "$@")
 
-lint() {
-    step format cargo fmt --all --check
-    step comments scripts/check-comments.sh
+script_lints() {
     step "shell lints" scripts/lint-shell.sh
     step "Python lints" scripts/lint-python.sh
     step "Ansible lints" scripts/lint-ansible.sh
+}
+
+lint() {
+    step format cargo fmt --all --check
+    step comments scripts/check-comments.sh
+    script_lints
     step "web lints" web lint
     step "web type check" web typecheck
     step dependencies scripts/lint-dependencies.sh
@@ -110,9 +131,14 @@ lint() {
 build() {
     local targets=()
     trim_incremental_caches
-    needs_servers || wants manual || targets=(--lib --bins)
-    if wants only; then
-        python3 scripts/select_tests.py build "${names[@]}"
+    if [ -z "$filter" ] || $is_selective; then
+        if wants 'types|chart|manual'; then scripts/build-web.sh && scripts/build-debug.sh || return; fi
+        [ -n "$filter" ] || return 0
+    fi
+    needs_servers || wants 'types|chart|manual' || targets=(--lib --bins)
+    if $is_selective; then
+        # shellcheck disable=SC2086
+        python3 scripts/select_tests.py build $programs
     else
         nextest list --workspace "${targets[@]}" --locked --list-type binaries-only --message-format json
     fi >"$results/binaries.json" && cargo metadata --format-version 1 --locked --no-deps >"$results/cargo.json"
@@ -122,7 +148,7 @@ list_tests() { nextest list "$@" --binaries-metadata "$results/binaries.json" --
 has_match() { [ -n "$(list_tests -E "$filter")" ]; }
 check_selection() { list_tests --message-format json | python3 scripts/select_tests.py check; }
 
-needs_servers() { wants 'main|rounds?|faults|operators|browser|slow|only'; }
+needs_servers() { wants 'main|cases|rounds?|faults|operators|browser|slow'; }
 
 rust_tests() { # name of the results, filter, command prefix...
     local status=0 junit=target/nextest/ci/junit.xml
@@ -165,14 +191,16 @@ clean_up() {
 }
 
 script_tests() {
-    if wants 'unit|main'; then
+    if wants script-lints; then script_lints; fi
+    if wants links; then step links python3 -B tests/manual/links.py; fi
+    if wants 'unit|main|web'; then
         step "web unit tests" web test -- --reporter=default --reporter=junit --outputFile="$results/web.xml"
     fi
     if wants slow; then
         step "Python SDK, all versions" scripts/test-sdk.sh 3.{8..13}
     elif wants pythons; then
         step "Python SDK, oldest and newest version" scripts/test-sdk.sh 3.8 3.13
-    elif wants 'unit|main'; then
+    elif wants 'unit|main|sdk'; then
         step "Python SDK" scripts/test-sdk.sh
     fi
 }
@@ -185,7 +213,7 @@ tests() {
     trap clean_up EXIT
     trap 'echo "Interrupted. To continue, repeat the command with RESUME=1." >&2; exit 130' INT
     keep_sudo
-    wants only || step "build the web UI" scripts/build-web.sh
+    $is_selective || step "build the web UI" scripts/build-web.sh
     # These don't need the programs, and fill the cores that the build leaves idle.
     script_tests >"$results/scripts.log" 2>&1 &
     local beside=$! is_built=true
@@ -193,17 +221,15 @@ tests() {
     wait $beside
     cat "$results/scripts.log"
     $is_built || return 0
-    if wants only; then required_step "find tests that match ${names[*]}" has_match || return 0; fi
-    if wants main; then
-        step "selection of tests" check_selection
-        step "types of the web UI" scripts/web-types.sh check
-        step "Helm chart" scripts/test-helm.sh rendering
-    fi
+    if [ -n "${names:-}" ]; then required_step "find tests that match ${names[*]}" has_match || return 0; fi
+    if wants main; then step "selection of tests" check_selection; fi
+    if wants 'main|types'; then step "types of the web UI" scripts/web-types.sh check; fi
+    if wants 'main|chart'; then step "Helm chart" scripts/test-helm.sh rendering; fi
     # Only now, because Cargo runs one build at a time.
     if wants lint && needs_servers; then start_lint; fi
     if wants 'manual|slow'; then step manual scripts/manual.sh test; fi
     [ -n "$filter" ] || return 0
-    if wants only; then
+    if $is_selective; then
         export SQUALL_TEST_SERVERS_ON_DEMAND=$servers
     elif needs_servers && required_step "start servers" "$CARGO_TARGET_DIR/debug/servers" up --dir "$servers" --env-file "$results/servers.env"; then
         # shellcheck disable=SC1091
