@@ -25,7 +25,7 @@ SERVERS ?=
 # Parts of the names of the Rust tests that `make test` builds and runs instead of its usual ones.
 ONLY ?=
 
-# Commit whose later changes `make test-changed` tests; by default the branch's upstream, or else HEAD.
+# Commit whose later changes `make test-changed` tests; by default origin/main, or else main.
 SINCE ?=
 
 # With 1, a test target runs only what its last run hasn't passed, unless a file has changed since.

@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
-from subjects import TABLE, Module, Subject, closest_folder, parse_subjects, to_filter
+from subjects import TABLE, Module, Subject, closest_folder, read_subjects, to_filter
 from workspace import Crate, Target, Workspace
 
 # The parts of a crate's folder that are compiled, or that its tests read.
@@ -64,9 +64,11 @@ def changed_files(commit: str) -> list[PurePosixPath]:
 
 
 def default_commit() -> str:
-    """Returns the first that exists of the branch's upstream and `HEAD`."""
-    upstream = subprocess.run(["git", "rev-parse", "--abbrev-ref", "@{upstream}"], capture_output=True, text=True)
-    return upstream.stdout.strip() if upstream.returncode == 0 else "HEAD"
+    """Returns the branch into which work is merged, so that all the commits of another branch count as changes."""
+    for name in ["origin/main", "main"]:
+        if subprocess.run(["git", "rev-parse", "--verify", name], capture_output=True).returncode == 0:
+            return name
+    return "HEAD"
 
 
 def crate_of(workspace: Workspace, file: PurePosixPath) -> Crate | None:
@@ -109,6 +111,9 @@ def choose(workspace: Workspace, subjects: list[Subject], files: list[PurePosixP
         # A test's own file breaks only tests, unless the table says that other code uses it too.
         if program and not (folder and folder.is_relative_to(program.root.parent)):
             choice.modules |= modules_that_use(program, file)
+            # Modules may have been added or removed.
+            if file == program.root or file.name == "mod.rs" or not Path(file).exists():
+                choice.checks.add("selection")
         elif file.suffix == ".md" and folder != file and file.parts[0] != "docs":
             choice.checks.add("links")
         else:
@@ -116,12 +121,11 @@ def choose(workspace: Workspace, subjects: list[Subject], files: list[PurePosixP
                 choice.crates.add(crate.name)
             if not folder:
                 choice.files_without_subject.append(file)
-                choice.checks.add("main")
             for subject in (subject for subject in subjects if folder in subject.folders):
                 choice.subjects.setdefault(subject.name, file)
                 choice.modules.update(subject.modules, subject.main)
                 choice.checks.update(subject.checks)
-    choice.dependents = workspace.dependents(choice.crates)
+    choice.dependents = workspace.dependents(choice.crates) & {it.package for it in workspace.targets if it.kind != "test"}
     return choice
 
 
@@ -132,19 +136,20 @@ def explain(choice: Choice, subjects: list[Subject]) -> str:
 
     lines = [
         *(f"Subject {name}, for {file}" for name, file in choice.subjects.items()),
-        listing(f"All of `make test`, because {TABLE} has no subject for", choice.files_without_subject),
         listing("All tests of", (module for module in choice.all_modules() if not module.path)),
         listing("The unit tests of", sorted(choice.dependents - {str(module) for module in choice.all_modules()})),
         listing("The modules", (module for module in choice.all_modules() if module.path)),
         listing("The checks", sorted(choice.checks)),
-        listing("Left out: the lints, and the subjects", (it.name for it in subjects if it.name not in choice.subjects)),
+        listing("Left out: `make lint`, and the subjects", (it.name for it in subjects if it.name not in choice.subjects)),
+        listing(f"Left out, because they are in no subject of {TABLE}", choice.files_without_subject),
+        "" if choice.checks or choice.all_modules() else "No test runs.",
     ]
     return "\n".join(filter(None, lines))
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("commit", nargs="?", help="by default the branch's upstream, or else HEAD")
+    parser.add_argument("commit", nargs="?", help="by default origin/main, or else main")
     commit = parser.parse_args().commit or default_commit()
     try:
         files = changed_files(commit)
@@ -153,7 +158,7 @@ def main() -> None:
     if not files:
         print(f"Nothing has changed since {commit}. SINCE=COMMIT names another commit.", file=sys.stderr)
         return
-    workspace, subjects = Workspace(), parse_subjects(TABLE.read_text())
+    workspace, subjects = Workspace(), read_subjects()
     choice = choose(workspace, subjects, files)
     count = "1 file has" if len(files) == 1 else f"{len(files)} files have"
     print(f"== {count} changed since {commit}", explain(choice, subjects), sep="\n", file=sys.stderr)
@@ -162,4 +167,7 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except subprocess.CalledProcessError as error:
+        sys.exit(error.returncode)

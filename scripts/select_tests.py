@@ -11,8 +11,8 @@ import json
 import subprocess
 import sys
 
-from changed_tests import git_files
-from subjects import TABLE, Module, parse_subjects, table_problems, to_filter
+from changed_tests import git_files, program_of
+from subjects import Module, read_subjects, table_problems, to_filter
 from workspace import Workspace
 
 
@@ -61,8 +61,8 @@ def check(workspace: Workspace) -> None:
     ]
     problems = [f"`make test ONLY=…` doesn't find {name} in {target.id}." for target, name in tests if not target.may_have(name)]
     modules = [Module(target.package, tuple(name.split("::")) if target.kind == "test" else ()) for target, name in tests]
-    files = git_files("ls-files", "--cached", "--others", "--exclude-standard")
-    problems += table_problems(parse_subjects(TABLE.read_text()), files, modules)
+    files = [file for file in git_files("ls-files") if not program_of(workspace, file)]
+    problems += table_problems(read_subjects(), files, modules)
     differences = sorted(features(workspace.all_features) - features(["--workspace"]))
     problems += [f"tests/features/Cargo.toml must turn on more features than these: {line}" for line in differences]
     sys.exit("\n".join(problems) or 0)
@@ -85,6 +85,6 @@ if __name__ == "__main__":
             case "check":
                 check(Workspace())
             case "main-paths":
-                print(to_filter(test for subject in parse_subjects(TABLE.read_text()) for test in subject.main))
+                print(to_filter(test for subject in read_subjects() for test in subject.main))
     except subprocess.CalledProcessError as error:
         sys.exit(error.returncode)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import re
+import sys
 import tomllib
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 TABLE = Path("tests/subjects.toml")
+KEYS = ["folders", "modules", "checks", "main"]
 ALTERNATIVES = re.compile(r"(.*)\{(.*)\}(.*)")
 
 
@@ -52,17 +54,32 @@ def expand(names: list[str]) -> Iterator[str]:
             yield name
 
 
+def parse_subject(name: str, row: object) -> Subject:
+    if not isinstance(row, dict) or "folders" not in row:
+        raise ValueError(f"[{name}] needs the key folders")
+    for key, value in row.items():
+        if key not in KEYS:
+            raise ValueError(f"[{name}] has the key {key}, which is none of {', '.join(KEYS)}")
+        if not isinstance(value, list) or not all(isinstance(item, str) for item in value):
+            raise ValueError(f"{key} of [{name}] must be a list of strings")
+    return Subject(
+        name,
+        [PurePosixPath(folder) for folder in expand(row["folders"])],
+        [Module.parse(module) for module in expand(row.get("modules", []))],
+        row.get("checks", []),
+        [Module.parse(f"e2e::{test}") for test in expand(row.get("main", []))],
+    )
+
+
 def parse_subjects(text: str) -> list[Subject]:
-    return [
-        Subject(
-            name,
-            [PurePosixPath(folder) for folder in expand(row["folders"])],
-            [Module.parse(module) for module in expand(row.get("modules", []))],
-            row.get("checks", []),
-            [Module.parse(f"e2e::{test}") for test in expand(row.get("main", []))],
-        )
-        for name, row in tomllib.loads(text).items()
-    ]
+    return [parse_subject(name, row) for name, row in tomllib.loads(text).items()]
+
+
+def read_subjects() -> list[Subject]:
+    try:
+        return parse_subjects(TABLE.read_text())
+    except ValueError as error:
+        sys.exit(f"{TABLE}: {error}")
 
 
 def closest_folder(subjects: list[Subject], file: PurePosixPath) -> PurePosixPath | None:
@@ -77,13 +94,12 @@ def to_filter(modules: Iterable[Module]) -> str:
 
 
 def table_problems(subjects: list[Subject], files: list[PurePosixPath], tests: list[Module]) -> list[str]:
-    """Compares the table with the repository's files and tests. A unit test is given as its package alone."""
-    paths = {path for file in files for path in [file, *file.parents]}
+    """Compares the table with the tracked files and the tests. A unit test is given as its package alone."""
     parents = {Module(test.package, test.path[:length]) for test in tests for length in range(len(test.path) + 1)}
     named = {module for subject in subjects for module in subject.modules}
     problems = []
     for subject in subjects:
-        unknown = [str(folder) for folder in subject.folders if folder not in paths]
+        unknown = [str(folder) for folder in subject.folders if not Path(folder).exists()]
         unknown += [str(module) for module in subject.modules + subject.main if module not in parents]
         problems += [f"[{subject.name}] names {name}, which doesn't exist." for name in unknown]
     forgotten = {
@@ -91,7 +107,7 @@ def table_problems(subjects: list[Subject], files: list[PurePosixPath], tests: l
         for test in tests
         if test.path and not any(module.contains(test) for module in named)
     }
-    return [
-        f"{TABLE}: {problem}"
-        for problem in problems + [f"no subject has the module {module}." for module in sorted(forgotten)]
-    ]
+    problems += [f"no subject has the module {module}." for module in sorted(forgotten)]
+    # Markdown beside the code needs only the check of its links.
+    problems += [f"no subject has the file {it}." for it in files if it.suffix != ".md" and not closest_folder(subjects, it)]
+    return [f"{TABLE}: {problem}" for problem in problems]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs parts of the checks, goes on after a failure, and ends with a report. The Makefile has a target for each part.
 #   scripts/test.sh PART...            Rust tests: unit, main, cases, round, rounds, faults, operators, browser, slow
-#                                      others: lint, script-lints, links, web, sdk, pythons, types, chart, manual
+#                                      others: lint, script-lints, links, web, sdk, pythons, types, chart, manual, selection
 #   scripts/test.sh ci                 the parts that every change must pass besides main
 #   scripts/test.sh all                all parts, with full sizes
 #   scripts/test.sh only NAME...       the Rust tests whose names contain one of these texts
@@ -47,7 +47,7 @@ other_long="(${filters[faults]}) + (${filters[operators]}) + (${filters[browser]
 filters[cases]="(${filters[cases]}) - ($(python3 scripts/select_tests.py main-paths)) - ($other_long)"
 filters[main]="not ($other_long + (${filters[cases]}))"
 
-# Unless `is_selective`, all test programs are built.
+# With `is_selective`, only the `programs` are built, and a server starts when a test asks for it.
 parts=${*:-main} filter='' programs='' is_selective=false
 results=$PWD/target/results/${parts// /-}
 case $parts in
@@ -69,7 +69,8 @@ wants() { [[ " $parts " =~ \ ($1)\  ]]; }
 for part in $parts; do
     if [ -n "${filters[$part]:-}" ]; then
         filter+="${filter:+ + }(${filters[$part]})" is_selective=false
-    elif ! [[ $part =~ ^(lint|script-lints|links|web|sdk|pythons|types|chart|manual)$ ]]; then
+    elif ! [[ $part =~ ^(lint|script-lints|links|web|sdk|pythons|types|chart|manual|selection)$ ]]; then
+        echo "There is no part $part." >&2
         sed -n '2,10s/^# //p' scripts/test.sh >&2
         exit 2
     fi
@@ -129,19 +130,16 @@ lint() {
 
 # Builds the tests with the programs that they start, and describes them so that nextest can run them without Cargo.
 build() {
-    local targets=()
     trim_incremental_caches
-    if [ -z "$filter" ] || $is_selective; then
+    local list=(nextest list --workspace --locked --list-type binaries-only --message-format json)
+    if ! needs_servers && ! wants selection; then
         if wants 'types|chart|manual'; then scripts/build-web.sh && scripts/build-debug.sh || return; fi
         [ -n "$filter" ] || return 0
+        list+=(--lib --bins)
+        # shellcheck disable=SC2206
+        if $is_selective; then list=(python3 scripts/select_tests.py build $programs); fi
     fi
-    needs_servers || wants 'types|chart|manual' || targets=(--lib --bins)
-    if $is_selective; then
-        # shellcheck disable=SC2086
-        python3 scripts/select_tests.py build $programs
-    else
-        nextest list --workspace "${targets[@]}" --locked --list-type binaries-only --message-format json
-    fi >"$results/binaries.json" && cargo metadata --format-version 1 --locked --no-deps >"$results/cargo.json"
+    "${list[@]}" >"$results/binaries.json" && cargo metadata --format-version 1 --locked --no-deps >"$results/cargo.json"
 }
 
 list_tests() { nextest list "$@" --binaries-metadata "$results/binaries.json" --cargo-metadata "$results/cargo.json"; }
@@ -213,16 +211,15 @@ tests() {
     trap clean_up EXIT
     trap 'echo "Interrupted. To continue, repeat the command with RESUME=1." >&2; exit 130' INT
     keep_sudo
-    $is_selective || step "build the web UI" scripts/build-web.sh
+    if ! $is_selective || wants selection; then step "build the web UI" scripts/build-web.sh; fi
     # These don't need the programs, and fill the cores that the build leaves idle.
     script_tests >"$results/scripts.log" 2>&1 &
     local beside=$! is_built=true
     required_step build build || is_built=false
-    wait $beside
-    cat "$results/scripts.log"
+    tail --lines=+1 --follow --sleep-interval=0.1 --pid=$beside "$results/scripts.log"
     $is_built || return 0
     if [ -n "${names:-}" ]; then required_step "find tests that match ${names[*]}" has_match || return 0; fi
-    if wants main; then step "selection of tests" check_selection; fi
+    if wants 'main|selection'; then step "selection of tests" check_selection; fi
     if wants 'main|types'; then step "types of the web UI" scripts/web-types.sh check; fi
     if wants 'main|chart'; then step "Helm chart" scripts/test-helm.sh rendering; fi
     # Only now, because Cargo runs one build at a time.

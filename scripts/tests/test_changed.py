@@ -6,9 +6,9 @@ import unittest
 from contextlib import chdir, contextmanager
 from pathlib import Path, PurePosixPath
 
-from changed_tests import changed_files, choose, explain
+from changed_tests import changed_files, choose, default_commit, explain
 from subjects import Module, parse_subjects, table_problems
-from trees import git, repository
+from trees import directory, git, repository
 from workspace import Workspace
 
 SCRIPT = Path(__file__).resolve().parents[1] / "changed_tests.py"
@@ -62,6 +62,7 @@ FILES = {
 @contextmanager
 def project():
     with repository(FILES) as root, chdir(root):
+        git(root, "branch", "--move", "--force", "main")
         yield root
 
 
@@ -103,9 +104,15 @@ class ChoiceTest(unittest.TestCase):
         self.assertEqual(self.choose("core/tests/contract/mod.rs").dependents, {"middle", "node"})
 
     def test_other_files_select_checks(self):
-        for file, check in [("web/src/page.ts", "web"), ("core/README.md", "links"), ("unknown/file", "main")]:
+        for file, check in [("web/src/page.ts", "web"), ("core/README.md", "links"), ("tests/tests/main.rs", "selection")]:
             with self.subTest(file):
                 self.assertEqual((self.choose(file).checks, self.modules(file)), ({check}, ""))
+
+    def test_deleted_test_has_all_programs_built(self):
+        self.assertEqual(self.choose("tests/tests/fleet/deleted.rs").checks, {"selection"})
+
+    def test_file_without_a_subject_is_named(self):
+        self.assertIn("subjects.toml: notes.txt\nNo test runs.", explain(self.choose("notes.txt"), self.subjects))
 
 
 class ChangesTest(unittest.TestCase):
@@ -119,6 +126,13 @@ class ChangesTest(unittest.TestCase):
             self.assertEqual(list(map(str, changed_files("HEAD"))), ["node/src/main.rs", "né w"])
             self.assertEqual(len(changed_files("before")), 4)
 
+    def test_commits_of_a_branch_count_by_default(self):
+        with project() as root:
+            git(root, "switch", "--create", "feature")
+            (root / "node/src/main.rs").write_text("edited")
+            git(root, "commit", "--all", "--message", "Edit")
+            self.assertEqual(list(map(str, changed_files(default_commit()))), ["node/src/main.rs"])
+
     def test_no_change_selects_nothing_and_an_unknown_commit_fails(self):
         with project():
             same, unknown = (
@@ -126,7 +140,7 @@ class ChangesTest(unittest.TestCase):
                 for commit in ([], ["nowhere"])
             )
         self.assertEqual((same.returncode, same.stdout), (0, ""))
-        self.assertIn("Nothing has changed since HEAD", same.stderr)
+        self.assertIn("Nothing has changed since main", same.stderr)
         self.assertEqual((unknown.returncode, unknown.stdout), (1, ""))
         self.assertIn("Can't compare this tree with nowhere", unknown.stderr)
 
@@ -136,7 +150,8 @@ class TableTest(unittest.TestCase):
     TESTS = ["base", "e2e::start::works", "e2e::fleet::keys::works", "e2e::fleet::locks::works"]
 
     def problems(self, files, tests):
-        return table_problems(parse_subjects(TABLE), list(map(PurePosixPath, files)), list(map(Module.parse, tests)))
+        with directory(dict.fromkeys(files, "")) as root, chdir(root):
+            return table_problems(parse_subjects(TABLE), list(map(PurePosixPath, files)), list(map(Module.parse, tests)))
 
     def test_complete_table_passes(self):
         self.assertEqual(self.problems(self.FILES, self.TESTS), [])
@@ -144,6 +159,19 @@ class TableTest(unittest.TestCase):
     def test_module_in_no_row_fails(self):
         problems = self.problems(self.FILES, [*self.TESTS, "e2e::fleet::keys_2::a", "e2e::fleet::keys_2::b"])
         self.assertEqual(problems, ["tests/subjects.toml: no subject has the module e2e::fleet::keys_2."])
+
+    def test_file_in_no_row_fails(self):
+        problems = self.problems([*self.FILES, "README.md", "new/lib.rs"], self.TESTS)
+        self.assertEqual(problems, ["tests/subjects.toml: no subject has the file new/lib.rs."])
+
+    def test_mistaken_row_is_named(self):
+        for row, message in [
+            ("folder = []", r"\[a\] needs the key folders"),
+            ("folders = []\nmodule = []", r"\[a\] has the key module, which is none of"),
+            ("folders = []\nchecks = 'web'", r"checks of \[a\] must be a list"),
+        ]:
+            with self.subTest(row), self.assertRaisesRegex(ValueError, message):
+                parse_subjects(f"[a]\n{row}")
 
     def test_name_that_matches_nothing_fails(self):
         self.assertEqual(
