@@ -28,7 +28,7 @@ remove_test_data() { # directories...
         while read -r network; do
             for link in /run/netns/"$network"*; do ip netns delete "${link##*/}" || true; done
             for link in /sys/class/net/"$network"*; do ip link delete "${link##*/}" || true; done
-        done < <(cat "$dir"/private/*/network 2>/dev/null) 2>/dev/null
+        done < <(grep -hsxE 'sq[0-9a-f]{4}' "$dir"/private/*/network) 2>/dev/null
         findmnt --list --noheadings --output TARGET | awk -v dir="$dir/" 'index($0, dir) == 1' | xargs -r -d '\n' umount --lazy
         rm -rf "$dir" || true
     done
